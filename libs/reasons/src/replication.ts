@@ -1,8 +1,4 @@
-import type { Standby } from '@skep/model';
-
-/** Whether a standby is reachable and has a complete state. */
-export const isPromotable = ({ state }: Pick<Standby, 'state'>): boolean =>
-  state === 'current' || state === 'lagging';
+export { isPromotable } from '@skep/model/standby';
 
 /** Formats the time of a replicated state in UTC, to the second. */
 // oxlint-disable-next-line no-restricted-globals -- It formats the given time, and reads no clock.

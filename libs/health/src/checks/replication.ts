@@ -10,6 +10,7 @@ import {
   type VolumeSet,
   type VolumeSetProblem,
 } from '@skep/model';
+import { isRetiredSet } from '@skep/model/standby';
 import {
   VolumeIndex,
   activeStandbys,
@@ -46,8 +47,7 @@ const SEVERITIES: Readonly<Record<VolumeSetProblem['code'], FindingSeverity>> = 
 /** Reports the volumes that would not survive the loss of their node, and the effects of failovers. */
 export function checkReplication({ tx, nowMs }: Pick<ClusterState, 'tx' | 'nowMs'>): CheckResult {
   const index = new VolumeIndex(tx);
-  // The other sets only wait until their standbys are deleted.
-  const sets = tx.list('volumeSet').filter((set) => set.primaryId !== undefined || set.standbysWanted > 0);
+  const sets = tx.list('volumeSet').filter((set) => !isRetiredSet(set));
   const findings = sets.flatMap((set): Finding[] => {
     const services = servicesOfSet(index, set);
     const stack = stackOf(services[0]?.spec.labels);
@@ -73,7 +73,7 @@ export function checkReplication({ tx, nowMs }: Pick<ClusterState, 'tx' | 'nowMs
   return { checked: sets.length, findings: [...findings, ...tx.list('volume').flatMap(divergedVolume)] };
 }
 
-/** Commands take one volume, which stands for its set. */
+/** Commands take one volume, which identifies its set. */
 function paramsOf(tx: ReadTx, { volumes, primaryId, maxLagMs }: VolumeSet): Reason['params'] {
   const node = primaryId === undefined ? undefined : lastNodeName(tx, primaryId);
   return { volume: volumes[0], node, maxLag: formatDurationMs(maxLagMs) };

@@ -1,6 +1,7 @@
 // Copies plain volumes into their set.
 import {
   compareTaskStates,
+  isUpdating,
   supports,
   type Service,
   type VolumeSet,
@@ -73,13 +74,15 @@ function recentAttempt(
   const last = lastTransfer(tx, set, 'convert');
   const { endedAtMs = 0 } = last ?? {};
   const isChanged = services.some(({ updateStatus }) => (updateStatus?.startedAtMs ?? 0) > endedAtMs);
+  const ageMs = Math.abs(tx.nowMs - endedAtMs);
   // After a success, the report of the node may be on its way.
-  const waitMs = last?.phase === 'completed' ? REPORT_WAIT_MS : Number(!isChanged) * CONVERSION_RETRY_MS;
-  return Math.abs(tx.nowMs - endedAtMs) < waitMs ? last : undefined;
+  const isRecent =
+    last?.phase === 'completed' ? ageMs < REPORT_WAIT_MS : !isChanged && ageMs < CONVERSION_RETRY_MS;
+  return isRecent ? last : undefined;
 }
 
 /** A conversion interrupts neither an update nor a job. */
-function isBusy(tx: WriteTx, { id, spec, updateStatus }: Service): boolean {
-  const isUpdating = updateStatus?.state === 'updating' || updateStatus?.state === 'rollback_started';
-  return isUpdating || (spec.mode.type === 'replicated-job' && tx.tasksByService(id).some(isAlive));
+function isBusy(tx: WriteTx, service: Service): boolean {
+  const isJob = service.spec.mode.type === 'replicated-job';
+  return isUpdating(service) || (isJob && tx.tasksByService(service.id).some(isAlive));
 }

@@ -1,4 +1,5 @@
 import type { Volume } from '@skep/model';
+import { isPromotable } from '@skep/model/standby';
 import type { ReadTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
@@ -11,7 +12,7 @@ import { isPrimaryHealthy, setOf } from './sets.ts';
  * @throws SwarmError `failed_precondition`.
  */
 export function assertNoStandby(tx: ReadTx, copy: Volume): void {
-  const standby = setOf(tx, copy)?.standbys.find(({ state }) => state === 'current' || state === 'lagging');
+  const standby = setOf(tx, copy)?.standbys.find(isPromotable);
   if (standby !== undefined) {
     throw precondition(
       `volume ${copy.name} has a standby on ${nodeTitle(tx, standby.nodeId)}, whose data would be deleted; ` +

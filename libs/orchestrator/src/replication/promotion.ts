@@ -5,7 +5,7 @@ import type { WriteTx } from '@skep/store';
 
 import { expiryDelayMs } from '../failover/leases.ts';
 import { isAlive } from '../tasks/slot.ts';
-import { liveTasksOn, volumesInUse } from '../volumes/holds.ts';
+import { liveTasksOn, tasksOn } from '../volumes/holds.ts';
 import type { VolumeIndex } from '../volumes/volume-index.ts';
 import {
   candidatesOf,
@@ -79,10 +79,9 @@ export function failOver(context: PromotionContext, set: VolumeSet): VolumeSetPr
  * before that task ended, whichever is later: a task with an extended lease can write for much longer.
  */
 function stoppedMs(tx: WriteTx, { primaryId = '', volumes }: VolumeSet): number {
-  const ends = tx
-    .tasksByNode(primaryId)
-    .filter((task) => volumesInUse(tx, task).some((name) => volumes.includes(name)))
-    .map((task) => (isAlive(task) ? tx.nowMs : (task.endedAtMs ?? task.updatedAtMs)));
+  const ends = tasksOn(tx, primaryId, volumes).map((task) =>
+    isAlive(task) ? tx.nowMs : (task.endedAtMs ?? task.updatedAtMs),
+  );
   return Math.max(0, tx.nowMs - Math.max(0, ...ends));
 }
 

@@ -1,5 +1,6 @@
 // The roles that the nodes of each set should get now.
 import type { Standby, VolumeSet } from '@skep/model';
+import { isRetiredSet } from '@skep/model/standby';
 import { ownershipOf, projectOf, type ReadTx } from '@skep/store';
 
 import { VolumeIndex } from '../volumes/volume-index.ts';
@@ -60,9 +61,8 @@ function roleOf(tx: ReadTx, set: VolumeSet, standby: Standby, isHealthy: boolean
   }
   const [copy] = [...copiesOfSet(tx, set), ...members];
   const project = projectOf(tx, (copy && ownershipOf(tx, 'volume', copy)?.name) ?? '');
-  const isRetired = set.primaryId === undefined && set.standbysWanted === 0;
   if (standby.state === 'removing') {
-    return isHealthy || isRetired ? { type: 'none', project } : undefined;
+    return isHealthy || isRetiredSet(set) ? { type: 'none', project } : undefined;
   }
   if (isHealthy) {
     return { type: 'standby', primaryId: set.primaryId ?? '', project };

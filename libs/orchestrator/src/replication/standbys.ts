@@ -9,6 +9,7 @@ import {
   type Standby,
   type VolumeSet,
 } from '@skep/model';
+import { isRetiredSet } from '@skep/model/standby';
 import type { WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
@@ -46,8 +47,7 @@ export function planStandbys(context: StandbyContext, set: VolumeSet): Standby[]
   const known = [...set.standbys, ...unlistedStandbys(context, set)].flatMap(
     (standby) => observeStandby(context, set, standby) ?? [],
   );
-  const isRetired = set.primaryId === undefined && set.standbysWanted === 0;
-  if (isRetired) {
+  if (isRetiredSet(set)) {
     return known.map((standby) => enter(tx, standby, 'removing'));
   }
   // Without a healthy primary, any standby may have the best copy of the data.

@@ -39,12 +39,20 @@ export function volumesInUse(
     : claimsOf(service, task, node && identityOf(node)).map(({ name }) => name);
 }
 
-/** Returns the live tasks on a node that use one of the volumes. */
-export function liveTasksOn(tx: ReadTx, nodeId: string, names: readonly string[]): Task[] {
+/** Returns the tasks on a node that use one of the volumes, among those that `isIncluded` accepts. */
+export function tasksOn(
+  tx: ReadTx,
+  nodeId: string,
+  names: readonly string[],
+  isIncluded: (task: Task) => boolean = () => true,
+): Task[] {
   return tx
     .tasksByNode(nodeId)
-    .filter((task) => isAlive(task) && volumesInUse(tx, task).some((name) => names.includes(name)));
+    .filter((task) => isIncluded(task) && volumesInUse(tx, task).some((name) => names.includes(name)));
 }
+
+export const liveTasksOn = (tx: ReadTx, nodeId: string, names: readonly string[]): Task[] =>
+  tasksOn(tx, nodeId, names, isAlive);
 
 /** A task from a restored cluster state that has yet to start would create a volume that has since moved. */
 const isUnsafe = (copy: Volume, { status }: Task): boolean =>

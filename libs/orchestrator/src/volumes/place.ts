@@ -1,4 +1,5 @@
 import { isNodeLocal, type Service, type Task, type Volume, type VolumeClaim } from '@skep/model';
+import { isPromotable } from '@skep/model/standby';
 
 import { nodeTitle } from '../nodes/node-name.ts';
 import { hasStandbys, setOf, transferOfSet } from '../replication/sets.ts';
@@ -138,7 +139,7 @@ function explainUnavailable(
   if (transfer?.set?.kind === 'switchover') {
     return WAIT.moving(copy.name, nodeTitle(index.tx, transfer.toNodeId));
   }
-  const standby = set?.standbys.find((each) => each.state === 'current' || each.state === 'lagging');
+  const standby = set?.standbys.find(isPromotable);
   return WAIT.nodeUnavailable(copy, state, standby && nodeTitle(index.tx, standby.nodeId));
 }
 
