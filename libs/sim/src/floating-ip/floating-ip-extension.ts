@@ -83,7 +83,6 @@ export class FloatingIpExtension implements WorldExtension {
     const loop = floatingIpLoop({
       ...manager.ports,
       ...new FastTime(this.#context.world.queue, SPEED).ports(manager.ports),
-      nodeId: manager.nodeId,
       watch: manager.watch,
       confirmQuorum: () => confirmByWrite(manager),
       provider: this.#clientOf(manager),

@@ -12,7 +12,7 @@ import {
   type ControllerPorts,
   type Term,
 } from '../../consensus/leadership/controller.ts';
-import type { ChangesState, WatchesState } from '../../consensus/state/state-access.ts';
+import { leaderContext, type ChangesState, type WatchesState } from '../../consensus/state/state-access.ts';
 import { decryptCredentials } from '../notifications/index.ts';
 import type { HookClient } from './hook-client.ts';
 
@@ -26,7 +26,6 @@ const BACKOFF = { baseMs: 1000, maxMs: 30_000 };
 const WATCH_DELAY_MS = 100;
 
 export interface FloatingIpPorts extends ControllerPorts, ChangesState, WatchesState {
-  readonly nodeId: string;
   readonly newId: () => string;
   /** Resolves when a majority of the managers has confirmed the leader. */
   readonly confirmQuorum: () => Promise<unknown>;
@@ -181,10 +180,8 @@ class FloatingIpController implements Controller {
   }
 
   async #record(): Promise<void> {
-    const { nodeId, newId } = this.#ports;
     if (this.#ports.view((tx) => !isDeepEqual(this.#observe(tx), activeFloatingIp(tx)))) {
-      const actor = { name: 'system', from: nodeId, via: 'system' } as const;
-      await this.#ports.update({ actor, requestId: newId() }, (tx) => {
+      await this.#ports.update(leaderContext(this.#ports), (tx) => {
         const observed = this.#observe(tx);
         if (observed !== undefined) {
           recordFloatingIp(tx, observed);
