@@ -1,28 +1,16 @@
-import { existsSync, readdirSync } from 'node:fs';
-
-import { SwarmError } from '@skep/kernel';
-
 import { must, run } from '../lab/command.ts';
+import { HOST_PROGRAM_PATHS, asPostgres, postgresBinaries } from '../lab/host-postgres.ts';
 import type { Lab } from '../lab/lab.ts';
 import { mustCall } from '../lab/local-api.ts';
 import { SAMPLE_IMAGE } from '../lab/paths.ts';
 import { waitUntil } from '../lab/processes.ts';
 
-const VERSIONS = '/usr/lib/postgresql';
 /** The size of pgbench's tables for each unit of its scale factor. */
 const MB_PER_SCALE = 15.7;
 /** The exit codes of pg_isready. */
 const READINESS = ['ready', 'starting'] as const;
 
 export const WAIT = { timeoutMs: 1_800_000, everyMs: 100 };
-
-function binaries(): string {
-  const [newest] = existsSync(VERSIONS) ? readdirSync(VERSIONS).sort((a, b) => Number(b) - Number(a)) : [];
-  if (newest === undefined) {
-    throw new SwarmError('failed_precondition', 'this benchmark needs the Debian package postgresql');
-  }
-  return `${VERSIONS}/${newest}/bin`;
-}
 
 /** The host's PostgreSQL as a service with a volume of its name, and its clients outside the cluster. */
 export class BenchDatabase {
@@ -85,7 +73,7 @@ export class BenchDatabase {
       'env',
       'PGUSER=postgres',
       'PGDATABASE=postgres',
-      `${binaries()}/${program}`,
+      `${postgresBinaries()}/${program}`,
       ...server,
       ...args,
     ]);
@@ -97,15 +85,8 @@ export class BenchDatabase {
       'echo host all all all trust >/data/pg_hba.conf',
       'exec postgres -D /data -k "" -c listen_addresses=0.0.0.0',
     ];
-    const script = [
-      `export PATH=$PATH:${binaries()} LC_ALL=C`,
-      'echo postgres:x:70:70::/data:/bin/sh >>/etc/passwd',
-      'chown 70:70 /data && chmod 700 /data',
-      `exec /usr/bin/setpriv --reuid=70 --regid=70 --clear-groups /bin/sh -ec '${server.join('\n')}'`,
-    ];
-    const programs = ['/usr', '/lib', '/lib64'].filter((path) => existsSync(path));
     const mounts = [
-      ...programs.map((path) => ({ type: 'bind', source: path, target: path, readOnly: true })),
+      ...HOST_PROGRAM_PATHS.map((path) => ({ type: 'bind', source: path, target: path, readOnly: true })),
       { type: 'volume', source: this.name, target: '/data' },
     ];
     return {
@@ -117,7 +98,7 @@ export class BenchDatabase {
       task: {
         container: {
           image: SAMPLE_IMAGE,
-          command: ['sh', '-c', script.join('\n')],
+          command: ['sh', '-c', asPostgres(server.join('\n'))],
           mounts,
           stopSignal: 'SIGINT',
           stopGracePeriodNs: 120e9,

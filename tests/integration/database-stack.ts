@@ -1,30 +1,6 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { HOST_PROGRAM_PATHS, asPostgres, postgresBinaries } from '@skep/lab';
 
-/*
- * PostgreSQL and its clients in containers. They run the host's Debian package from read-only mounts, because building an
- * image of it would take longer than the tests.
- */
-
-const VERSIONS = '/usr/lib/postgresql';
-
-export function postgresBinaries(): string {
-  const [newest] = readdirSync(VERSIONS).sort((a, b) => Number(b) - Number(a));
-  return `${VERSIONS}/${newest ?? ''}/bin`;
-}
-
-export const HOST_MOUNTS = ['/usr', '/lib', '/lib64']
-  .filter((path) => existsSync(path))
-  .map((path) => `${path}:${path}:ro`);
-
-/** Wraps `script` so that it runs as the owner of `/data`. */
-function asPostgres(script: string): string {
-  return [
-    `export PATH=$PATH:${postgresBinaries()} LC_ALL=C`,
-    'echo postgres:x:70:70::/data:/bin/sh >>/etc/passwd',
-    'chown 70:70 /data && chmod 700 /data',
-    `exec /usr/bin/setpriv --reuid=70 --regid=70 --clear-groups /bin/sh -ec '${script}'`,
-  ].join('\n');
-}
+export const HOST_MOUNTS = HOST_PROGRAM_PATHS.map((path) => `${path}:${path}:ro`);
 
 const SERVER = asPostgres(`
 [ -f /data/PG_VERSION ] || initdb --no-sync --wal-segsize=1 -A trust -D /data

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { postgresBinaries } from './database-stack.ts';
+import { postgresBinaries } from '@skep/lab';
 
 /*
  * Build contexts for stand-ins of the tutorial's images, because a lab cannot reach Docker Hub. They implement the

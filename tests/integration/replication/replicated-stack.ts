@@ -1,4 +1,6 @@
-import { HOST_MOUNTS, databaseService, postgresBinaries, shell } from '../database-stack.ts';
+import { postgresBinaries } from '@skep/lab';
+
+import { HOST_MOUNTS, databaseService, shell } from '../database-stack.ts';
 
 /** Appends a row's number and the time to a log, after the database has acknowledged the row. */
 const acknowledge = (log: string): string => `echo $n $(/usr/bin/date +%s%3N) >>/log/${log}`;

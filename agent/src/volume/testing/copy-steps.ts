@@ -39,8 +39,13 @@ export async function snapshot({ volumes }: TestNode, name: string): Promise<Tre
 
 export type Commit = Extract<VolumeRequest, { readonly ask: 'commitVolume' }>;
 
-/** Runs the final pass of a move, and returns the request that commits it. */
-export async function copyTo(source: TestNode, target: TestNode, volume: string): Promise<Commit> {
+/** Runs the final pass of a move, or with `set` of a conversion, and returns the request that commits it. */
+export async function copyTo(
+  source: TestNode,
+  target: TestNode,
+  volume: string,
+  set: { readonly setId?: string } = {},
+): Promise<Commit> {
   const id = { transferId: randomUUID(), volume };
   const offer = await source.volumes.handle({
     ask: 'offerVolume',
@@ -51,9 +56,9 @@ export async function copyTo(source: TestNode, target: TestNode, volume: string)
   const { labels, dataId, clock } = HOST_RESPONSES.offerVolume.parse(offer);
   const from = { nodeId: source.nodeId, addr: source.addr };
   for (;;) {
-    const pass = await target.volumes.handle({ ask: 'pullVolume', ...id, passId: 'p1', from });
+    const pass = await target.volumes.handle({ ask: 'pullVolume', ...id, ...set, passId: 'p1', from });
     if (HOST_RESPONSES.pullVolume.parse(pass).isDone) {
-      return { ask: 'commitVolume', ...id, replace: false, labels, dataId, clock };
+      return { ask: 'commitVolume', ...id, ...set, replace: false, labels, dataId, clock };
     }
   }
 }

@@ -6,11 +6,11 @@ import { constants } from 'node:os';
 import { join } from 'node:path';
 
 import { present } from '@skep/kernel';
-import { until } from '@skep/kernel/testing';
 import { isDataDirectory, type CopyMark } from '@skep/model';
-import { HOST_RESPONSES, type SetRole, type SetStatus, type VolumeRequest } from '@skep/wire';
+import { HOST_RESPONSES, type SetRole, type SetStatus } from '@skep/wire';
 import { expect } from 'vitest';
 
+import { copyTo, type Commit } from './copy-steps.ts';
 import type { TestNode } from './test-node.ts';
 
 const HOST_SCRIPT = join(import.meta.dirname, '../../../../packaging/scripts/host.sh');
@@ -85,28 +85,8 @@ export async function mark(node: TestNode, names: readonly string[], decision: C
 }
 
 /** Copies a volume into a set on its own node, and returns the request that commits it. */
-export async function stageConversion(
-  node: TestNode,
-  volume: string,
-  setId: string,
-): Promise<Extract<VolumeRequest, { ask: 'commitVolume' }>> {
-  const id = { transferId: randomUUID(), volume };
-  const offer = await node.volumes.handle({
-    ask: 'offerVolume',
-    ...id,
-    toNodeId: node.nodeId,
-    isFinal: true,
-  });
-  const { labels, dataId, clock } = HOST_RESPONSES.offerVolume.parse(offer);
-  const pull = {
-    ask: 'pullVolume',
-    ...id,
-    setId,
-    passId: 'p1',
-    from: { nodeId: node.nodeId, addr: node.addr },
-  } as const;
-  await until(async () => HOST_RESPONSES.pullVolume.parse(await node.volumes.handle(pull)).isDone);
-  return { ask: 'commitVolume', ...id, setId, replace: true, labels, dataId, clock };
+export async function stageConversion(node: TestNode, volume: string, setId: string): Promise<Commit> {
+  return { ...(await copyTo(node, node, volume, { setId })), replace: true };
 }
 
 export const lineageOf = (node: TestNode, name: string) => present(node.reported(name)?.lineage, 'a lineage');
