@@ -9,7 +9,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { waitSettled } from './cluster-view.ts';
 import { LabFixture } from './lab-fixture.ts';
 
-/** The leases of docs/operations/failover.md. The hosts share a directory, which stands for a network volume. */
+/** The leases of docs/operations/failover.md. The hosts share a directory, which simulates a network volume. */
 const fixture = new LabFixture({ hosts: 5, managers: 3, readsHistory: false });
 const MANAGERS = ['h1', 'h2', 'h3'];
 const WORKERS = ['h4', 'h5'];

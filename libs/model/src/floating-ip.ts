@@ -4,7 +4,7 @@ import { NotificationChannel, WebhookDestination } from './notification.ts';
 
 /** The node label with a node's ID at the provider. */
 export const SERVER_ID_LABEL = 'server-id';
-/** Stands for the value of {@link SERVER_ID_LABEL} in a hook's assign request. */
+/** Is replaced by the value of {@link SERVER_ID_LABEL} in a hook's assign request. */
 export const SERVER_ID_PLACEHOLDER = '{server-id}';
 /** Each VRRP peer needs its own priority, and the holder sends every advertisement to each of them. */
 export const FLOATING_IP_MEMBERS_MAX = 32;

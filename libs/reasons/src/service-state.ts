@@ -426,7 +426,7 @@ export function summarise(
   const failing = looping.culprit ?? slots.map(rejectedTaskOf).find((task) => task !== undefined);
   const isServed = ({ key, serving, current }: Slot): boolean =>
     isHealthy(serving, isJob, nodeOfTask(serving)) && (serving !== current || !looping.keys.has(key));
-  // Standbys alone serve nobody.
+  // A service with only standbys receives no traffic.
   const isUnready = hasNoReadyTask(tasks, nodeOf);
   const healthy = isUnready ? 0 : shown.filter((slot) => completed.has(slot) || isServed(slot)).length;
   const failures = slots.flatMap((slot) => failureOf(slot, isOneShot) ?? []);

@@ -78,7 +78,10 @@ function registerSet(group: Command): void {
     .option('--status-url <http-url>', 'URL that returns the address as JSON (GET)')
     .option('--status-field <path>', 'path of the server ID in that JSON, with dots')
     .option('--assign-url <http-url>', 'URL that assigns the address to a server (POST)')
-    .option('--assign-body <json>', "body of that request; {server-id} stands for the node's label server-id")
+    .option(
+      '--assign-body <json>',
+      "body of that request; {server-id} is replaced by the node's label server-id",
+    )
     .option('--token-file <file>', 'read the bearer token from a file (default: prompt, or stdin)')
     .option('--ca-file <file>', 'CA certificate of the API')
     .handle<HookFlags>(async ({ connection: { client }, args: [address = ''], options }) => {

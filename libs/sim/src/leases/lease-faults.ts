@@ -22,7 +22,7 @@ export type LeaseFault = (typeof HARMLESS_FAULTS | typeof FATAL_FAULTS | typeof 
 /** Long enough for a lease to expire, and for the replacement to start. */
 export const OUTAGE_MS = 35_000;
 
-/** Injects faults into the host of a task with a lease, and into the managers. Each fault ends by itself. */
+/** Injects faults into the host of a task with a lease, and into the managers. Each fault ends automatically. */
 export class LeaseFaults {
   readonly #world: SwarmWorld;
   readonly #random: Prng;

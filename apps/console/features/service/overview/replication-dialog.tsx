@@ -16,7 +16,7 @@ import { SelectField } from '../../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../../ui/dialogs/action-dialog.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
 
-/** The empty string stands for a label that is not set. */
+/** An empty string means that the label is not set. */
 const STANDBY_COUNTS = ['', '1', '2', '3', '4'];
 
 interface ReplicationDialogProps {

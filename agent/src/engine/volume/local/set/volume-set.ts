@@ -294,7 +294,7 @@ export class VolumeSet {
     if (role.type !== 'primary' || role.sizeBytes === undefined || this.members.length === 0) {
       return undefined;
     }
-    // A restore needs room for the old and the new files.
+    // A restore needs space for the old and the new files.
     const bytes = role.sizeBytes * (this.hasStaging() ? 2 : 1);
     const usedBytes = role.standbyIds.length > 0 ? await this.disk.usedBytes() : undefined;
     return usedBytes === undefined || isNearLimit(usedBytes, bytes, hasQuota) ? bytes : undefined;
