@@ -1,13 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { pipeline } from 'node:stream/promises';
 
 import { readBody } from '@skep/io/http';
-import { spawn, waitForExit } from '@skep/io/process';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
-import { programError } from '../../engine/volume/local/set/btrfs.ts';
 import type { VolumeSet } from '../../engine/volume/local/set/volume-set.ts';
 import { HEADERS } from '../transfer/transfer-protocol.ts';
 import {
@@ -18,6 +15,7 @@ import {
   regression,
   type Update,
 } from './replication-protocol.ts';
+import { sendSnapshot } from './send-snapshot.ts';
 import { SetHistory, type SetState } from './set-history.ts';
 
 /** Limits the effect of different clock rates on the age of a state, and lets the standby use a renewed certificate. */
@@ -161,21 +159,11 @@ export class SetPrimary {
     signal.throwIfAborted();
     const base = poll.bases.find((name) => name !== manifest.name && snapshots.find(name) !== undefined);
     const unpin = snapshots.pin(manifest.name, base ?? '');
-    const parent = base === undefined ? [] : ['-p', snapshots.subvolume(base)];
-    const child = spawn('btrfs', ['send', '-q', ...parent, snapshots.subvolume(manifest.name)], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    const exited = waitForExit(child);
     try {
       this.#write(state, exchange, { manifest, base });
-      const [status] = await Promise.all([exited, pipeline(child.stdout, response, { end: false, signal })]);
-      if (status.exitCode !== 0) {
-        throw programError('send a snapshot', status);
-      }
+      const parent = base === undefined ? undefined : snapshots.subvolume(base);
+      await sendSnapshot({ path: snapshots.subvolume(manifest.name), parent }, response, signal);
     } finally {
-      child.kill('SIGKILL');
-      child.stdout.destroy();
-      await Promise.allSettled([exited]);
       unpin();
     }
   }
