@@ -17,6 +17,8 @@ import type { VolumePorts } from './volume-ports.ts';
 
 /** After a pass this short, the remaining difference is small enough to stop the services for the final pass. */
 const SHORT_PASS_MS = 2_000;
+/** A standby that follows a busy primary needs this long for each pass. Further passes would not bring it closer. */
+const STANDBY_PASS_MS = 10_000;
 const LIVE_PASSES_MAX = 4;
 
 type PassProgress = HostResponse<'pullVolume' | 'syncSet'>;
@@ -70,15 +72,16 @@ export class TransferWork {
 
   /** Copies while the services run. */
   async copy(signal: AbortSignal): Promise<void> {
-    const { backup } = this.#transfer;
+    const { backup, set } = this.#transfer;
     if (backup !== undefined) {
       await this.#stage(backup, signal);
       return;
     }
+    const shortMs = set?.kind === 'switchover' ? STANDBY_PASS_MS : SHORT_PASS_MS;
     for (let pass = 1; pass <= LIVE_PASSES_MAX; pass += 1) {
       const startMs = this.#ports.clock.monotonicMs();
       await this.#pass(false, signal);
-      if (this.#ports.clock.monotonicMs() - startMs < SHORT_PASS_MS) {
+      if (this.#ports.clock.monotonicMs() - startMs < shortMs) {
         return;
       }
     }
