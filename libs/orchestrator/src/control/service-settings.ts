@@ -16,7 +16,7 @@ import {
 import { isEnforced, labelProblems, settingValue } from '@skep/model/settings';
 import type { ReadTx } from '@skep/store';
 
-import { LEASE_MANAGERS_MIN } from '../failover/leases.ts';
+import { LEASE_MANAGERS_MIN, managerCount } from '../failover/leases.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { TAKEOVER_LABEL } from '../routes/domain-handover.ts';
 import { invalidField } from './env.ts';
@@ -117,7 +117,7 @@ function assertAutomaticFailover(spec: ServiceSpec, tx: ReadTx, stored: ServiceS
   if (hasAutomaticFailover(stored ?? {})) {
     return;
   }
-  const count = tx.list('node').filter(({ manager }) => manager !== undefined).length;
+  const count = managerCount(tx);
   if (count < LEASE_MANAGERS_MIN) {
     throw invalidField(
       `labels.${FAILOVER_LABEL}`,

@@ -9,6 +9,9 @@ import { isAlive, slotName } from '../tasks/slot.ts';
 /** With fewer managers, the loss of any one would stop every task that has a lease. */
 export const LEASE_MANAGERS_MIN = 3;
 
+export const managerCount = (tx: ReadTx): number =>
+  tx.list('node').filter(({ manager }) => manager !== undefined).length;
+
 /** Covers a leader's clock that is 10% fast and a node's clock that is 10% slow. */
 const CLOCK_RATIO_MAX = 1.25;
 /** The time for a node to kill a container after its deadline. */

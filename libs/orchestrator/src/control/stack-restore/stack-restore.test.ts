@@ -143,6 +143,28 @@ class Shop extends VolumeCluster {
 
 const VERSION_1 = ['shop_db app:1', 'shop_web app:1', 'shop_worker1 app:1'];
 
+test('a service with automatic failover is restored as at-most-once when the cluster has too few managers', () => {
+  const shop = new Shop();
+  const store = new Store();
+  const { id, spec } = shop.saved.byName('service', 'shop_db')!;
+  const leased = { ...spec, labels: { ...spec.labels, 'skep.failover': 'automatic' } };
+  shop.run((tx) => tx.patch('service', id, { spec: leased, lastGood: undefined, updateStatus: undefined }));
+  store.restore(shop.store.snapshot());
+  shop.run((tx) => tx.patch('service', id, { spec }));
+
+  expect(shop.start({ saved: store.view() }).omitted).toContainEqual({
+    kind: 'label',
+    name: 'skep.failover of shop_db',
+    reason: expect.stringContaining('requires 3 managers') as string,
+  });
+  shop.runControllers();
+  expect(restoreOf(shop.view, 'shop')?.phase).toBe('completed');
+  expect(shop.view.byName('service', 'shop_db')?.spec.labels).toEqual({
+    ...labels,
+    'skep.at-most-once': 'true',
+  });
+});
+
 test('replaces the data while no task runs, and starts the saved revision without a rollback target', () => {
   const shop = new Shop();
   expect(() => shop.start({ replace: false })).toThrow('stack shop exists');

@@ -1,8 +1,6 @@
 import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
 import {
   DEFAULT_PROJECT,
-  FILE_DIGEST_LABEL,
-  IMAGE_WATCH_LABEL,
   StackDefinition,
   volumeIdOf,
   type Actor,
@@ -23,6 +21,7 @@ import { findProject } from '../projects.ts';
 import { assertNoStackOperation } from '../stacks/stack-hold.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';
 import { restoreVolumes } from '../volumes/volume-restore.ts';
+import { omittedAutomation, withoutAutomation } from './automation.ts';
 import { assertNewest } from './choose-backup.ts';
 import { holdingRestore } from './hold.ts';
 import { planData, type DataRequest, type PlannedData } from './plan-data.ts';
@@ -91,7 +90,7 @@ export function startStackRestore(
   const volumes = startTransfers(tx, { ...request, groupId: id }, restores, env);
   const services = unplaced.services.map((each) => ({
     ...each,
-    spec: withoutImageWatch(followData(tx, each.spec, volumes)),
+    spec: withoutAutomation(tx, followData(tx, each.spec, volumes)),
   }));
   const definition = { ...unplaced, services };
   const isPartial = holdingRestore(tx, stack)?.isPartial;
@@ -119,7 +118,7 @@ export function startStackRestore(
     restore: { ...restore, definition },
     volumes,
     needsReplace: exists || volumes.some(({ overwrites }) => overwrites),
-    omitted: [...omitted, ...(stackCopy?.omitted ?? []), ...automationOf(tx, request, unplaced)],
+    omitted: [...omitted, ...(stackCopy?.omitted ?? []), ...omittedAutomation(tx, request, unplaced)],
     warnings: warningsOf(tx, request, unplaced, volumes),
   };
 }
@@ -271,34 +270,6 @@ function followData(tx: ReadTx, spec: ServiceSpec, volumes: readonly PlacedData[
     );
   }
   return moved;
-}
-
-/** The watch would deploy a newer image at once. Without the file digest, the next deploy turns it on again. */
-function withoutImageWatch(spec: ServiceSpec): ServiceSpec {
-  const { [IMAGE_WATCH_LABEL]: watch, [FILE_DIGEST_LABEL]: _digest, ...labels } = spec.labels ?? {};
-  return watch === undefined ? spec : { ...spec, labels };
-}
-
-/** Returns the automatic updates that do not apply to the restored stack. */
-function automationOf(
-  tx: ReadTx,
-  { stack, as = stack, saved }: StackRestoreRequest,
-  { services }: StackDefinition,
-): Omission[] {
-  const current = tx.byName('stack', as)?.git;
-  const git = current ?? saved.byName('stack', stack)?.git;
-  const reason =
-    current === undefined
-      ? 'Git sync would replace the restored revision'
-      : `Git sync pauses until the next deploy or "swarm stack git --sync ${as}"`;
-  const watches = services
-    .filter(({ spec }) => spec.labels?.[IMAGE_WATCH_LABEL] !== undefined)
-    .map(({ spec }): Omission => ({
-      kind: 'label',
-      name: `${IMAGE_WATCH_LABEL} of ${spec.name}`,
-      reason: 'the image watch is off until the next deploy',
-    }));
-  return git === undefined ? watches : [{ kind: 'git', name: git.address, reason }, ...watches];
 }
 
 function warningsOf(
