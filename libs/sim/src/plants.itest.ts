@@ -108,6 +108,8 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   grantWithoutQuorum: ['leases', 5, 'anytime_expiredTaskHasStopped'],
   forgetEarlierGrants: ['leases', 3, 'anytime_expiredTaskHasStopped'],
   ignoreClockDrift: ['leases', 7, 'anytime_expiredTaskHasStopped'],
+  grantWhileExpiring: ['leases', 5, 'anytime_expiredTaskHasStopped'],
+  expireInLaterTerm: ['leases', 1, 'anytime_expiredTaskHasStopped'],
   extendOnlyInMemory: ['leases', 1, 'anytime_expiredTaskHasStopped'],
   refuseExtension: ['leases', 7, 'anytime_leaseSurvives'],
   ignoreUnknownLeases: ['leases', 17, 'anytime_atMostOneRuns'],

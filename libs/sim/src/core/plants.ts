@@ -110,6 +110,8 @@ export const PLANTS = {
     'grantWithoutQuorum',
     'forgetEarlierGrants',
     'ignoreClockDrift',
+    'grantWhileExpiring',
+    'expireInLaterTerm',
     'extendOnlyInMemory',
     'refuseExtension',
     'ignoreUnknownLeases',

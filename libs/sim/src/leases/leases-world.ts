@@ -1,3 +1,4 @@
+import type { LeasePorts } from '@skep/controlplane/parts';
 import type { Prng } from '@skep/kernel';
 import {
   FAILOVER_LABEL,
@@ -16,6 +17,7 @@ import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 import { AnytimeAtMostOneRuns } from '../checkers/anytime-at-most-one-runs.ts';
 import { AnytimeExpiredTaskHasStopped } from '../checkers/anytime-expired-task-has-stopped.ts';
 import { schedulePoisson } from '../core/poisson.ts';
+import type { SimProcess } from '../core/sim-process.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
@@ -24,6 +26,7 @@ import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.t
 import type { ExtensionContext, Extensions } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
 import { FATAL_FAULTS, HARMLESS_FAULTS, LeaseFaults, OUTAGE_MS, TARGETED_FAULTS } from './lease-faults.ts';
+import { StalledExpiry } from './stalled-expiry.ts';
 
 export interface LeaseScenario extends SwarmScenario {
   /** One fault at a time, so that the reaction to each can be checked. Otherwise faults overlap. */
@@ -88,6 +91,7 @@ class LeaseExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #scenario: LeaseScenario;
   readonly #faults: LeaseFaults;
+  readonly #stall: StalledExpiry;
   readonly #atMostOne = new AnytimeAtMostOneRuns(SERVICES);
   readonly #expired = new AnytimeExpiredTaskHasStopped();
   #writer: { readonly host: SimHost; readonly container: SimContainer } | undefined;
@@ -96,6 +100,7 @@ class LeaseExtension implements WorldExtension {
     this.#context = context;
     this.#scenario = scenario;
     this.#faults = new LeaseFaults(context.world, context.random.fork('faults'));
+    this.#stall = new StalledExpiry(context.world);
   }
 
   engineOf(): Partial<NodeDescription['engine']> {
@@ -126,11 +131,15 @@ class LeaseExtension implements WorldExtension {
   #scheduleSingleFaults(): void {
     const { safetyMs, hasRestore } = this.#scenario;
     for (let atMs = 10_000; atMs < safetyMs; atMs += CALM_INTERVAL_MS) {
-      const isRestore = hasRestore && atMs + CALM_INTERVAL_MS >= safetyMs;
-      this.#context.world.queue.after(atMs, () =>
-        isRestore ? this.#backUpAndRestore() : this.#injectSingle(),
-      );
+      const injectLast = (): void => (hasRestore ? this.#backUpAndRestore() : this.#stallExpiry());
+      const isLast = atMs + CALM_INTERVAL_MS >= safetyMs;
+      this.#context.world.queue.after(atMs, isLast ? injectLast : () => this.#injectSingle());
     }
+  }
+
+  #stallExpiry(): void {
+    this.#stall.inject(this.#context.random.chance(0.5));
+    this.#restart(WRITER);
   }
 
   #injectSingle(): void {
@@ -183,6 +192,10 @@ class LeaseExtension implements WorldExtension {
   duties({ dispatcher }: ManagerParts): Duties {
     dispatcher.leaseRequests.add(({ session }) => this.#faults.requested(session.nodeId));
     return {};
+  }
+
+  leasePorts(ports: LeasePorts, process: SimProcess): LeasePorts {
+    return this.#stall.wrap(ports, process);
   }
 
   onSession(nodeId: string): void {

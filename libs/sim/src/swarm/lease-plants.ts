@@ -3,7 +3,7 @@ import type { LeaseGuard } from '@skep/agent/worker';
 import type { LeasePorts } from '@skep/controlplane/parts';
 import { SwarmError } from '@skep/kernel';
 import { LEASE_MS } from '@skep/model';
-import { expiryDelayMs } from '@skep/orchestrator';
+import { expiryDelayMs, isLeaseHolder } from '@skep/orchestrator';
 import type { LeaseRequest, LeaseResponse } from '@skep/wire';
 
 import type { Plant } from '../core/plants.ts';
@@ -18,6 +18,10 @@ export function plantedLeasePorts(plant: Plant | undefined, ports: LeasePorts): 
       return withClockRate(ports, expiryDelayMs('normal') / (LEASE_MS.normal + 1_000));
     case 'neverExpire':
       return { ...ports, update: () => Promise.reject(new SwarmError('unavailable', 'planted bug')) };
+    case 'grantWhileExpiring':
+      return withMessages(ports, {}, ({ taskIds }) => grantsFromStore(ports, taskIds));
+    case 'expireInLaterTerm':
+      return { ...ports, update: ({ term: _term, ...context }, change) => ports.update(context, change) };
     case 'extendOnlyInMemory':
       return withMessages(ports, { isExtended: false }, ({ isExtended }) => ({ isExtended }));
     case 'refuseExtension':
@@ -27,6 +31,13 @@ export function plantedLeasePorts(plant: Plant | undefined, ports: LeasePorts): 
     default:
       return ports;
   }
+}
+
+function grantsFromStore(ports: LeasePorts, taskIds: readonly string[]): Partial<LeaseResponse> {
+  const granted = ports.view((tx) =>
+    taskIds.filter((id) => [tx.get('task', id)].some((task) => task && isLeaseHolder(task))),
+  );
+  return { granted, refused: taskIds.filter((id) => !granted.includes(id)) };
 }
 
 function withMessages(

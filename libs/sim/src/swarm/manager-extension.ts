@@ -1,5 +1,5 @@
 import type { ControlPlane, ControllerPorts, DutyRole } from '@skep/controlplane';
-import type { Dispatcher, LeaderDuty, RaftStatus, leaderLoops } from '@skep/controlplane/parts';
+import type { Dispatcher, LeaderDuty, LeasePorts, RaftStatus, leaderLoops } from '@skep/controlplane/parts';
 import type { WriteTx } from '@skep/store';
 
 import type { SimProcess } from '../core/sim-process.ts';
@@ -28,4 +28,6 @@ export interface ManagerExtension {
   duties?(manager: ManagerParts): Duties;
   /** Returns the transaction that the control loops see. */
   loopTx?(tx: WriteTx): WriteTx;
+  /** Returns the ports that the lease controller of a manager process gets. */
+  leasePorts?(ports: LeasePorts, process: SimProcess): LeasePorts;
 }

@@ -10,6 +10,7 @@ import {
   managerIds,
   type Channel,
   type LeaderDuty,
+  type LeasePorts,
   type MembershipRequest,
   type RaftStatus,
 } from '@skep/controlplane/parts';
@@ -186,13 +187,15 @@ export class SimManager implements MemberApplication {
   }
 
   #leaseDuty(base: ManagerParts['ports']): LeaderDuty {
-    const ports = plantedLeasePorts(this.#options.plant, {
+    const { plant, extension, process } = this.#options;
+    const real: LeasePorts = {
       ...base,
       managers: () => this.#membership?.members ?? [],
       raftTerm: () => this.#term,
       confirmLeadership: () => this.#port.catchUp(),
       onRequest: (callback) => this.#dispatcher.leaseRequests.add(callback),
-    });
+    };
+    const ports = plantedLeasePorts(plant, extension.leasePorts(real, process));
     return new ControllerLoop(ports, (term) => new LeaseController(ports, term));
   }
 

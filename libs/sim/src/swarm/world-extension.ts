@@ -53,6 +53,8 @@ export function combine(extensions: readonly WorldExtension[]): CombinedExtensio
       };
     },
     loopTx: (tx) => extensions.reduce((wrapped, each) => each.loopTx?.(wrapped) ?? wrapped, tx),
+    leasePorts: (ports, process) =>
+      extensions.reduce((wrapped, each) => each.leasePorts?.(wrapped, process) ?? wrapped, ports),
     onSession: (nodeId) => extensions.forEach((each) => each.onSession?.(nodeId)),
     onContainer: (...args) => extensions.forEach((each) => each.onContainer?.(...args)),
     onStopping: (container) => extensions.forEach((each) => each.onStopping?.(container)),
