@@ -68,7 +68,7 @@ export const replicationEn = {
     'replication.diverged':
       'To inspect it, run “docker run --rm -it -v {volume}:/data:ro IMAGE” on {node}. Remove it when you no longer need it.',
     'volume.promoted':
-      'Check whether the lost writes matter. When {from} returns, it keeps them in a separate volume and becomes a standby.',
+      'Check whether the lost writes matter. Once {from} is back, they are in a separate volume there, and it is a standby.',
     'volume.noBackupReplicated': 'Add --volumes to “swarm backup schedule”.',
     'volume.convert-failed': 'The volume is unchanged. Fix the cause, then update the service to retry.',
     'volume.switchover-failed': 'The primary is unchanged. Fix the cause, then promote the standby again.',

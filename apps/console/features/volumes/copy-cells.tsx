@@ -62,9 +62,9 @@ export function CopyUsers({
 export function ReplicationMark({ copy: { placement } }: CellProps) {
   const t = useTranslations('storage');
   if (placement?.divergedFrom !== undefined) {
-    return <span className="text-muted"> {t('divergedMark', { name: placement.divergedFrom })}</span>;
+    return <span className="text-muted"> · {t('divergedMark', { name: placement.divergedFrom })}</span>;
   }
-  return placement?.standbys === undefined ? null : <span className="text-muted"> {t('replicated')}</span>;
+  return placement?.standbys === undefined ? null : <span className="text-muted"> · {t('replicated')}</span>;
 }
 
 export function LastBackup({ copy: { placement } }: CellProps) {

@@ -26,7 +26,7 @@ test('a replicated volume shows its live lag, and switches over', async ({ page,
   manager.volumes.replicate('db_data', 'worker-2', 'worker-3');
   manager.volumes.addVolume('db_data-diverged', 'worker-3', { divergedFrom: 'db_data' });
   await openLive(page, '/volumes');
-  await expect(page.getByRole('row', { name: /db_data replicated worker-2/ })).toBeVisible();
+  await expect(page.getByRole('row', { name: /db_data · replicated worker-2/ })).toBeVisible();
   await openLive(page, '/volume?name=db_data-diverged&node=worker-3');
   await expect(page.getByText('holds the last writes to db_data')).toBeVisible();
   await openLive(page, '/volume?name=db_data&node=worker-2');
