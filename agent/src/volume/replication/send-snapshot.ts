@@ -6,7 +6,7 @@ import { spawn, waitForExit, type ChildProcess, type ExitStatus } from '@skep/io
 
 import { programError } from '../../engine/volume/local/set/btrfs.ts';
 
-/** `btrfs send` writes each changed page separately. Joining them first halves the CPU time of swarmd. */
+/** `btrfs send` writes each changed page separately. Relaying each of them would cost swarmd much more CPU time. */
 const JOIN_OPTIONS = ['bs=64K', 'iflag=fullblock', 'status=none'];
 
 interface Subvolumes {
