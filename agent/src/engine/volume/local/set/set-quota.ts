@@ -5,6 +5,8 @@ import type { SetDisk } from './set-disk.ts';
 
 /** Btrfs has usually freed a deleted subvolume by then. Only then can its quota group go. */
 const CLEANUP_DELAY_MS = 120_000;
+/** A commit shows the new version of a subvolume before it has counted the space. */
+const SETTLE_MS = 30_000;
 
 const MARGIN = { bytesMin: 1024 ** 3, share: 0.1, hysteresis: 1.5 } as const;
 
@@ -22,7 +24,8 @@ export class SetQuota {
   readonly #disk: SetDisk;
   readonly #live: string;
   #applied: { readonly id: number; readonly bytes: number } | undefined;
-  #measured: { readonly version: number; readonly bytes: number | undefined } | undefined;
+  /** `bytes` is set once it cannot change without a new version. */
+  #measured: { readonly version: number; readonly sinceMs: number; readonly bytes?: number } | undefined;
   #deleted: { readonly id: number; readonly atMs: number }[] = [];
 
   constructor(disk: SetDisk, live: string) {
@@ -54,14 +57,17 @@ export class SetQuota {
       return undefined;
     }
     const { id, version } = await inspectSubvolume(this.#live);
-    // The first scan of the files may not have finished.
-    if (this.#measured?.version !== version || this.#measured.bytes === undefined) {
-      const { stdout, isConsistent } = await this.#show();
-      const bytes = Number(new RegExp(`^0/${String(id)}\\s+(\\d+)`, 'm').exec(stdout)?.[1] ?? 0);
-      this.#measured = { version, bytes: isConsistent ? bytes : undefined };
-      return bytes;
+    const known =
+      this.#measured?.version === version ? this.#measured : { version, sinceMs: performance.now() };
+    if (known.bytes !== undefined) {
+      return known.bytes;
     }
-    return this.#measured.bytes;
+    const isSettled = performance.now() - known.sinceMs > SETTLE_MS;
+    const { stdout, isConsistent } = await this.#show();
+    const bytes = Number(new RegExp(`^0/${String(id)}\\s+(\\d+)`, 'm').exec(stdout)?.[1] ?? 0);
+    // The first scan of the files may not have finished.
+    this.#measured = isSettled && isConsistent ? { ...known, bytes } : known;
+    return bytes;
   }
 
   /** Call it before a subvolume is deleted. Kernels before 6.11 keep its quota group forever. */
