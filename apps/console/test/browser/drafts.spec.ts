@@ -40,6 +40,24 @@ test('text that is typed right before a reload is kept', async ({ page }) => {
   }
 });
 
+test('text that is typed as soon as a template appears is kept', async ({ page }) => {
+  await page.addInitScript(() => {
+    const observer = new MutationObserver(() => {
+      const input = document.querySelector('input[placeholder="e.g. shop"]');
+      if (input !== null) {
+        observer.disconnect();
+        // React ignores a value that is assigned through the element itself.
+        Reflect.set(HTMLInputElement.prototype, 'value', 'early', input);
+        input.dispatchEvent(new Event('input', { bubbles: true }));
+      }
+    });
+    observer.observe(document, { childList: true, subtree: true });
+  });
+  await openLive(page, '/stacks/new?way=template&template=postgres');
+  await expect(page.getByRole('textbox', { name: /password/i })).not.toHaveValue('');
+  await expect(page.getByLabel('Stack name')).toHaveValue('early');
+});
+
 test('a template keeps its draft, and never stores or silently replaces its password', async ({ page }) => {
   await openLive(page, '/stacks/new?way=template&template=postgres');
   const [name, password] = [page.getByLabel('Stack name'), page.getByRole('textbox', { name: /password/i })];

@@ -1,7 +1,7 @@
 'use client';
 
 import { useRouter } from 'next/navigation';
-import { useCallback, useEffect, useState } from 'react';
+import { useCallback, useLayoutEffect, useState } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
 import { qualifiedName } from '@skep/model/project-names';
@@ -102,8 +102,9 @@ function useTemplateVariables({ template, draft: { set }, value }: TemplateFormP
     return { ...fresh, ...pick({ ...fresh, ...value.variables }, passwords) };
   });
   const values = { ...defaults, ...value.variables };
-  // The user can copy a password without editing anything, so it joins the draft at once.
-  useEffect(() => {
+  // The user can copy a password without editing anything, so it joins the draft at once. A passive effect could run
+  // after the first keystroke, and overwrite it.
+  useLayoutEffect(() => {
     if (passwords.some(({ name }) => !(name in value.variables))) {
       set({ ...value, variables: { ...value.variables, ...pick(values, passwords) } });
     }
