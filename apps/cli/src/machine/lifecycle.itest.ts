@@ -63,7 +63,7 @@ describe('a machine', () => {
   test('is created, used, stopped, started and removed without leftovers', async () => {
     const created = await swarm('machine', 'create', '--cpus', '1', '--memory', '1g');
     expect(created.stderr).toContain('software emulation');
-    expect(created).toMatchObject({ code: 0 });
+    expect(created, created.stderr).toMatchObject({ code: 0 });
     expect(created.stdout).toMatch(/^Machine "skep" is running \(software emulation\)\.\n/);
     expect(created.stdout).toMatch(/https:\/\/localhost:\d+\/setup#token=once\n/);
     expect(await swarm('machine', 'create')).toMatchObject({
