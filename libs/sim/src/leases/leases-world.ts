@@ -34,6 +34,11 @@ export interface LeaseScenario extends SwarmScenario {
   readonly hasRestore: boolean;
 }
 
+interface Writer {
+  readonly host: SimHost;
+  readonly container: SimContainer;
+}
+
 const WRITER = 'writer';
 const SERVICES = [WRITER, 'singleton', 'shipper'];
 const NFS: Mount = {
@@ -94,7 +99,7 @@ class LeaseExtension implements WorldExtension {
   readonly #stall: StalledExpiry;
   readonly #atMostOne = new AnytimeAtMostOneRuns(SERVICES);
   readonly #expired = new AnytimeExpiredTaskHasStopped();
-  #writer: { readonly host: SimHost; readonly container: SimContainer } | undefined;
+  #writer: Writer | undefined;
 
   constructor(context: ExtensionContext, scenario: LeaseScenario) {
     this.#context = context;
@@ -137,17 +142,22 @@ class LeaseExtension implements WorldExtension {
     }
   }
 
+  #runningWriter(): Writer {
+    if (this.#writer?.container.state !== 'running') {
+      throw new Violation('anytime_failoverIsTimely', 'the writer does not run after a fault has ended');
+    }
+    return this.#writer;
+  }
+
   #stallExpiry(): void {
+    this.#runningWriter();
     this.#stall.inject(this.#context.random.chance(0.5));
     this.#restart(WRITER);
   }
 
   #injectSingle(): void {
     const { world, random } = this.#context;
-    const before = this.#writer;
-    if (before?.container.state !== 'running') {
-      throw new Violation('anytime_failoverIsTimely', 'the writer does not run after a fault has ended');
-    }
+    const before = this.#runningWriter();
     const faults = random.pick([HARMLESS_FAULTS, FATAL_FAULTS, TARGETED_FAULTS, TARGETED_FAULTS]);
     const fault = random.pick<(typeof faults)[number]>(faults);
     this.#faults.inject(fault, before.host);

@@ -34,9 +34,8 @@ export function plantedLeasePorts(plant: Plant | undefined, ports: LeasePorts): 
 }
 
 function grantsFromStore(ports: LeasePorts, taskIds: readonly string[]): Partial<LeaseResponse> {
-  const granted = ports.view((tx) =>
-    taskIds.filter((id) => [tx.get('task', id)].some((task) => task && isLeaseHolder(task))),
-  );
+  const tasks = ports.view((tx) => taskIds.flatMap((id) => tx.get('task', id) ?? []));
+  const granted = tasks.filter(isLeaseHolder).map(({ id }) => id);
   return { granted, refused: taskIds.filter((id) => !granted.includes(id)) };
 }
 
