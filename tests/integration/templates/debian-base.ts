@@ -9,7 +9,7 @@ const RELEASES: Readonly<Record<string, string>> = { 13: 'trixie' };
 const BOOTSTRAP_TIMEOUT_MS = 900_000;
 
 /**
- * Returns a root filesystem that stands in for the base image of a Dockerfile with `FROM debian:VERSION` and one `RUN`.
+ * Returns a root filesystem that replaces the base image of a Dockerfile with `FROM debian:VERSION` and one `RUN`.
  * A lab reaches no mirror, so that `RUN` is executed here first, on a minimal Debian. In the lab, it then finds its
  * packages installed. The result is cached until the Dockerfile changes.
  */

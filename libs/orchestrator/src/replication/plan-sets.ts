@@ -75,7 +75,7 @@ const rolesOf = (set: VolumeSet): unknown => [
   activeStandbys(set).map(({ nodeId }) => nodeId),
 ];
 
-/** Whether no node has anything left to do for a set that nobody wants. Its volumes stay where they are. */
+/** Whether all nodes have finished their work on a set that no service requests. Its volumes stay where they are. */
 function isFinished({ tx, reports }: PromotionContext, set: VolumeSet, stored: VolumeSet): boolean {
   const hasMembers = copiesOfSet(tx, set).some((copy) => isMember(set, copy));
   const isConfirmed =

@@ -87,7 +87,7 @@ export const membersOf = ({ entries }: SetRecord): SetEntry[] =>
 
 export const SnapshotName = z.string().regex(/^\d{1,16}-\d{1,16}-[0-9a-f]{16}$/);
 
-/** Describes a snapshot. It is stored beside the subvolume, so a set that has reached its size limit can still write it. */
+/** Describes a snapshot. It is stored next to the subvolume, so a set that has reached its size limit can still write it. */
 export const Manifest = z.object({
   name: SnapshotName,
   term: z.int().nonnegative(),
