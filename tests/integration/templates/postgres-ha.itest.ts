@@ -74,6 +74,13 @@ function healthyMembers(): Promise<Task[]> {
 const timeline = async (host = 'h1'): Promise<number> =>
   Number.parseInt(await query('SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)', host), 16);
 
+/** Explains an unexpected promotion. */
+async function roleChanges(): Promise<string> {
+  const { stdout, stderr } = await fixture.swarm('h1', 'service logs --timestamps pg_db');
+  const lines = `${stdout}${stderr}`.split('\n').filter((line) => /promot|demot|switchover/i.test(line));
+  return [...lines.slice(-40), await swarm('service ps pg_db')].join('\n');
+}
+
 async function writesResume(): Promise<void> {
   const count = writers.rows.length;
   await vi.waitFor(() => expect(writers.rows.length).toBeGreaterThan(count + 20), WAIT);
@@ -158,7 +165,7 @@ test('a new image is rolled out to all members with one switchover', () =>
       expect(tasks.filter(({ id }) => !old.includes(id))).toHaveLength(old.length);
     }, WAIT);
     await healthyMembers();
-    expect(await timeline()).toBe(before + 1);
+    expect(await timeline(), await roleChanges()).toBe(before + 1);
     expect((await fixture.swarm('h1', 'logs', members[0]!.id)).stderr).toContain(
       'received switchover request',
     );
