@@ -257,9 +257,11 @@ describe.each(Object.entries(OBSERVERS))('%s', (_title, observer) => {
           const isCreating =
             ['deployStack', 'planStack', 'deployStackGit', 'planStackGit'].includes(name) &&
             !refs[key]!.includes('--');
-          const [hidden, missing] = isCreating
+          const [before, hidden] = isCreating
             ? ['', '']
-            : [await request(refs[key]!), await request(absent(refs[key]!))];
+            : [await request(absent(refs[key]!)), await request(refs[key]!)];
+          // The health of the cluster changes with time. The hidden object must match the state before or after it.
+          const missing = before === hidden ? before : await request(absent(refs[key]!));
           if (hidden !== missing || markedBy(observer).test(hidden)) {
             differing.push(`${name} ${refs[key]!}: ${hidden.slice(0, 300)} / ${missing.slice(0, 300)}`);
           }
