@@ -17,7 +17,11 @@ import { QUOTA_EXTENSIONS } from './quotas/quotas-world.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
 import { REBALANCE_EXTENSIONS, drawRebalanceScenario } from './rebalance/rebalance-world.ts';
-import { RELEASE_WORLD_EXTENSIONS, drawReleasesScenario } from './releases/releases-world.ts';
+import {
+  READINESS_WORLD_EXTENSIONS,
+  RELEASE_WORLD_EXTENSIONS,
+  drawReleasesScenario,
+} from './releases/releases-world.ts';
 import { drawReplicationScenario, replicationExtensions } from './replication/replication-world.ts';
 import { SCHEDULE_EXTENSIONS, drawSchedulesScenario } from './schedules/schedules-world.ts';
 import { SIDECAR_EXTENSIONS } from './sidecars/sidecars-world.ts';
@@ -75,6 +79,7 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   rebalance: cluster('rebalance', drawRebalanceScenario, withServices(REBALANCE_EXTENSIONS)),
   ca: cluster('ca', drawCaScenario, withServices(CA_EXTENSIONS)),
   releases: cluster('releases', drawReleasesScenario, () => RELEASE_WORLD_EXTENSIONS),
+  readiness: cluster('readiness', drawReleasesScenario, () => READINESS_WORLD_EXTENSIONS),
   moves: cluster('moves', drawMovesScenario, storageExtensions),
   quotas: cluster('quotas', drawSwarmScenario, () => QUOTA_EXTENSIONS),
   pools: cluster('pools', drawSwarmScenario, () => POOL_EXTENSIONS),

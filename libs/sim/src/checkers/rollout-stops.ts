@@ -1,13 +1,13 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
   AT_MOST_ONCE_LABEL,
-  isServingTask,
   isUpdatePaused,
   slotOrNodeOf,
   type Service,
   type ServiceSpec,
   type Task,
 } from '@skep/model';
+import { isReadyTask } from '@skep/model/readiness-check';
 import type { WriteTx } from '@skep/store';
 
 import type { SimContainer } from '../swarm/sim-engine.ts';
@@ -78,12 +78,12 @@ export class RolloutStops {
       (task) => task.id !== stopped.id && this.#prepared.has(task.id) && isOfCurrentSpec(task, service),
     );
     if (service.spec.mode.type === 'global' && !allowsNode(service.spec, stopped.nodeId)) {
-      return replacements.some(isServingTask);
+      return replacements.some(isReadyTask);
     }
     return replacements.some(
       (task) =>
         slotOrNodeOf(task) === slotOrNodeOf(stopped) &&
-        (isServingTask(task) || (mustStopFirst(service) && isReadyToStart(task, stopped.updatedAtMs))),
+        (isReadyTask(task) || (mustStopFirst(service) && isReadyToStart(task, stopped.updatedAtMs))),
     );
   }
 

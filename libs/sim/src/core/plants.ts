@@ -96,6 +96,7 @@ export const PLANTS = {
     'retryWithoutDelay',
     'neverComplete',
   ],
+  readiness: ['ignoreReadinessResult'],
   outages: ['everySurvivorSends', 'forgetOutage', 'ignoreSilences', 'skipQuorumCheck'],
   floating: ['assumeAddressIsFree', 'trustAcceptedMove'],
   audit: ['skipFailedAuditBatch'],

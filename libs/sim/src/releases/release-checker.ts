@@ -291,13 +291,14 @@ export class ReleaseChecker {
 }
 
 /** With stop-first, a task that fails after it was prepared costs its slot until the update fails. */
-function acceptsOutage({ deadlineMs }: App, service: Service): boolean {
+function acceptsOutage({ deadlineMs, isProbed }: App, service: Service): boolean {
   const image = imageOf(service.spec);
+  // A failing readiness check never ends a task.
+  const hangs = image.startsWith('hung:') || (isProbed && image.startsWith('sick:'));
   const isTolerated =
     service.spec.update?.failureAction === 'continue' && /^(nostart|abort|sick|hung):/.test(image);
   return (
     mustStopFirst(service) &&
-    (isTolerated ||
-      (image.startsWith('hung:') && deadlineMs === undefined && service.updateStatus?.failure === undefined))
+    (isTolerated || (hangs && deadlineMs === undefined && service.updateStatus?.failure === undefined))
   );
 }

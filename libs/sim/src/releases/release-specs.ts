@@ -10,11 +10,17 @@ import {
 import { createService, updateService } from '@skep/orchestrator/control/service';
 import type { WriteTx } from '@skep/store';
 
+import { PROBED_LABEL } from '../swarm/sim-engine.ts';
 import { NO_REPAIR_LABEL } from '../swarm/workload.ts';
 
 export const DEADLINE_LABEL = 'skep.update.deadline';
 export const MONITOR_MS = 2_000;
 const RESTART_DELAY_NS = 1e9;
+const READINESS_CHECK = {
+  'skep.readiness.command': 'check',
+  'skep.readiness.interval': '1s',
+  'skep.readiness.retries': '2',
+};
 
 /** A stack with one application. The name is that of the stack and of the service, and the service's ID. */
 export interface App {
@@ -23,6 +29,8 @@ export interface App {
   readonly migration: 'none' | 'job' | 'oneShot' | 'preStart';
   /** The default deadline is longer than a run. */
   readonly deadlineMs: number | undefined;
+  /** It has a readiness check instead of a health check. */
+  readonly isProbed: boolean;
 }
 
 /** What a user deploys. Images are given without a tag; see `SimEngine` for their behaviour. */
@@ -41,9 +49,10 @@ export const migrationOf = ({ name }: App): string => `${name}-migrate`;
 /** Each release has its own tag. A later release has a higher one. */
 export const tagOf = (image: string): number => Number(/:(\d+)/.exec(image)?.[1]);
 
-export function drawApp(name: string, random: Prng): App {
+export function drawApp(name: string, isProbed: boolean, random: Prng): App {
   return {
     name,
+    isProbed,
     kind: random.pick(['replicated', 'replicated', 'replicated', 'global', 'global', 'volume', 'atMostOnce']),
     migration: random.pick(['none', 'none', 'job', 'oneShot', 'preStart']),
     deadlineMs: random.pick([undefined, 12_000, 20_000]),
@@ -101,6 +110,7 @@ export function deploy(tx: WriteTx, app: App, release: Release): void {
     release,
     kept ?? {
       image: `${release.image ?? ''}:${tag}`,
+      ...(app.isProbed ? { labels: { [PROBED_LABEL]: '' } } : {}),
       ...(app.kind === 'volume' ? { mounts: [volume] } : {}),
       ...(app.migration === 'preStart' ? { hooks: { preStart: [{ image: migrationImage }] } } : {}),
     },
@@ -128,6 +138,7 @@ function appSpec(app: App, release: Release, container: ServiceSpec['task']['con
     labels: {
       ...labelsOf(app),
       ...(kind === 'atMostOnce' ? { [AT_MOST_ONCE_LABEL]: 'true' } : {}),
+      ...(app.isProbed ? READINESS_CHECK : {}),
       ...(hasJob(app) ? { [START_AFTER_LABEL]: `${migrationOf(app)}:completed` } : {}),
       ...(deadlineMs === undefined ? {} : { [DEADLINE_LABEL]: `${String(deadlineMs)}ms` }),
     },

@@ -46,8 +46,8 @@ export class ReleasesExtension implements WorldExtension {
   #faultsEndedMs: number | undefined;
   #isUpgrading = false;
 
-  constructor(context: ExtensionContext) {
-    const apps = NAMES.map((name) => drawApp(name, context.random));
+  constructor(context: ExtensionContext, { isProbed = false } = {}) {
+    const apps = NAMES.map((name) => drawApp(name, isProbed, context.random));
     this.#context = context;
     this.#nodeIds = context.world.hosts.map(({ nodeId }) => nodeId);
     this.#checkers = apps.map((app) => new ReleaseChecker(app, this.#nodeIds));

@@ -4,6 +4,7 @@ import { AnytimeHealthyTaskStays } from '../checkers/anytime-healthy-task-stays.
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
 import type { Extensions } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
+import { OverloadExtension } from './overload-extension.ts';
 import { ReleasesExtension } from './releases-extension.ts';
 
 /** A small cluster. Some runs leave time for a rollout to end, and others interrupt most of them. */
@@ -36,4 +37,10 @@ function stopChecker(): WorldExtension {
 export const RELEASE_WORLD_EXTENSIONS: Extensions = {
   stops: stopChecker,
   releases: (context) => new ReleasesExtension(context),
+};
+
+export const READINESS_WORLD_EXTENSIONS: Extensions = {
+  stops: stopChecker,
+  releases: (context) => new ReleasesExtension(context, { isProbed: true }),
+  overloads: (context) => new OverloadExtension(context),
 };

@@ -25,6 +25,9 @@ const EXITS: Readonly<Record<string, { readonly code: number; readonly withinMs:
   done: { code: 0, withinMs: 8_000 },
 };
 
+/** A container with this label has no health check. Its readiness check passes when it would be healthy. */
+export const PROBED_LABEL = 'sim.probed';
+
 /** A container of a simulated host. */
 export interface SimContainer {
   readonly id: string;
@@ -40,6 +43,8 @@ export interface SimContainer {
   isOomKilled: boolean;
   isKilled?: boolean;
   health: Health | undefined;
+  /** Its readiness check fails for a reason that a restart would not remove. */
+  isOverloaded?: boolean;
   waiting: (() => void)[];
 }
 
@@ -173,7 +178,17 @@ export class SimEngine {
         return () => this.#listeners.delete(listener);
       },
     };
-    return { containers, images, events } as unknown as EngineApi;
+    const execs: Partial<EngineApi['execs']> = {
+      run: (ref) =>
+        call(() => ({ exitCode: this.#probe(this.#find(ref)), output: Buffer.alloc(0), isTimedOut: false })),
+    };
+    return { containers, images, events, execs } as unknown as EngineApi;
+  }
+
+  /** Returns the exit code of a readiness check. */
+  #probe(container: SimContainer): number {
+    const isReady = isHealthy(container) && container.isOverloaded !== true;
+    return isReady || this.#options.plant === 'ignoreReadinessResult' ? 0 : 1;
   }
 
   #list(): readonly Summary[] {
@@ -313,6 +328,9 @@ export class SimEngine {
         return;
       }
       container.health = name === 'slow' ? 'healthy' : 'unhealthy';
+      if (PROBED_LABEL in container.labels) {
+        return;
+      }
       const event = {
         kind: 'container',
         action: `health_status: ${container.health}`,
@@ -396,7 +414,8 @@ function noOutput(): Readable {
 }
 
 function summaryOf(container: SimContainer): Summary {
-  const { id, image, labels, state, exitCode, error, isOomKilled, health } = container;
+  const { id, image, labels, state, exitCode, error, isOomKilled } = container;
+  const health = PROBED_LABEL in labels ? undefined : container.health;
   return {
     id,
     image,
