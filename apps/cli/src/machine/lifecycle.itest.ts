@@ -21,6 +21,7 @@ describe('a machine', () => {
     PATH: `${join(directory, 'bin')}${delimiter}${process.env['PATH'] ?? ''}`,
     HOME: home,
     STAND_IN_PORT: '18080',
+    STAND_IN_CONFLICT: join(directory, 'conflict'),
   };
 
   async function swarm(...argv: readonly string[]) {
@@ -97,6 +98,14 @@ describe('a machine', () => {
     expect(readdirSync(machines)).toEqual([]);
     expect(spawnSync('ps', ['-ww', '-eo', 'args'], { encoding: 'utf8' }).stdout).not.toContain(directory);
     expect((await swarm('context', 'ls', '--quiet')).stdout).toBe('default\n');
+  });
+
+  test('starts although another program takes a port that was free', async () => {
+    writeFileSync(env.STAND_IN_CONFLICT, '');
+    const created = await swarm('machine', 'create', '--cpus', '1', '--memory', '1g');
+    expect(created, created.stderr).toMatchObject({ code: 0 });
+    expect(readdirSync(directory)).not.toContain('conflict');
+    expect(await swarm('machine', 'rm', '--force', 'skep')).toMatchObject({ code: 0 });
   });
 
   test('reports missing prerequisites before it creates anything', async () => {

@@ -36,6 +36,9 @@ const STOP_TIMEOUT_MS: Readonly<Record<Accelerator, number>> = {
   tcg: 3 * MINUTE_MS,
 };
 const LOG_LINES = 15;
+/** QEMU's error if another program has taken a port since the supervisor found it free. The next start chooses others. */
+const PORT_TAKEN = 'Could not set up host forwarding rule';
+const START_ATTEMPTS = 3;
 
 type Progress = Pick<ProgressLine, 'show' | 'end'>;
 
@@ -62,7 +65,8 @@ export async function startMachine(
   const last = readStatus(name);
   // Another command may already be starting it.
   const isStarting = last !== undefined && last.phase !== 'failed';
-  const supervisor = isStarting ? last.keeperPid : await startSupervisor(name, accelerator);
+  let supervisor = isStarting ? last.keeperPid : await startSupervisor(name, accelerator);
+  let attempt = 1;
   const startedMs = performance.now();
   for (;;) {
     signal.throwIfAborted();
@@ -72,8 +76,9 @@ export async function startMachine(
       return { status, choice };
     }
     if (status?.phase === 'failed' || !isAlive(supervisor)) {
-      const reason = status?.error ?? lastLines(join(machineDirectory(name), 'keeper.log'));
-      throw new SwarmError('internal', `machine "${name}" did not start: ${reason}`);
+      assertRetryable(name, attempt);
+      attempt += 1;
+      supervisor = await startSupervisor(name, accelerator);
     }
     if (elapsedMs > START_TIMEOUT_MS[accelerator]) {
       throw new SwarmError(
@@ -86,6 +91,14 @@ export async function startMachine(
       `Starting ${name} with ${ACCELERATOR_NAMES[accelerator]}: ${PHASES[status?.phase ?? 'booting']} (${seconds})`,
     );
     await delay(POLL_MS);
+  }
+}
+
+/** @throws SwarmError with the reason of a failed start, unless another attempt may succeed. */
+function assertRetryable(name: string, attempt: number): void {
+  const reason = readLastStatus(name)?.error ?? lastLines(join(machineDirectory(name), 'keeper.log'));
+  if (!reason.includes(PORT_TAKEN) || attempt === START_ATTEMPTS) {
+    throw new SwarmError('internal', `machine "${name}" did not start: ${reason}`);
   }
 }
 

@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -42,18 +43,34 @@ const engine = createServer(({ url = '' }, response: ServerResponse) => {
   response.end(JSON.stringify(body ?? { message: `no ${url}` }));
 }).listen(0, '127.0.0.1');
 
-createTunnelServer(readFileSync(capture(/name=opt\/skep\/secret,file=(\S+)/)), (destination, client) => {
-  if (destination === 'off') {
-    process.exit(0);
-  }
-  if (destination === 'docker' || destination === 'skep') {
-    const address = engine.address();
-    const port = typeof address === 'object' && address !== null ? address.port : 0;
-    return connect({ host: '127.0.0.1', port, allowHalfOpen: true });
-  }
-  client.end();
-  return undefined;
-}).listen(Number(capture(/127\.0\.0\.1:(\d+)-[\d.]+:7377/)), '127.0.0.1');
+const gatePort = Number(capture(/127\.0\.0\.1:(\d+)-[\d.]+:7377/));
+
+// If this file exists, another program takes the port first, once.
+const conflictFile = process.env['STAND_IN_CONFLICT'] ?? '';
+if (existsSync(conflictFile)) {
+  rmSync(conflictFile);
+  await once(createServer().listen(gatePort, '127.0.0.1'), 'listening');
+}
+
+const gate = createTunnelServer(
+  readFileSync(capture(/name=opt\/skep\/secret,file=(\S+)/)),
+  (destination, client) => {
+    if (destination === 'off') {
+      process.exit(0);
+    }
+    if (destination === 'docker' || destination === 'skep') {
+      const address = engine.address();
+      const port = typeof address === 'object' && address !== null ? address.port : 0;
+      return connect({ host: '127.0.0.1', port, allowHalfOpen: true });
+    }
+    client.end();
+    return undefined;
+  },
+);
+gate.listen(gatePort, '127.0.0.1').on('error', () => {
+  process.stderr.write(`Could not set up host forwarding rule 'tcp:127.0.0.1:${String(gatePort)}-:7377'\n`);
+  process.exit(1);
+});
 
 process.stdout.write('{"QMP": {}}\n');
 createInterface({ input: process.stdin }).on('line', (command) => {
