@@ -346,6 +346,27 @@ describe('a switchover', () => {
     expect(cluster.set.lastFailover).toBeUndefined();
   });
 
+  test.each([-60_000, 60_000])(
+    'outlasts a report from before it, when the clock has moved by %i ms',
+    (stepMs) => {
+      const cluster = protectedDatabase();
+      cluster.drive(cluster.promote());
+      cluster.hold('b', SET);
+      cluster.hold('a', SET);
+      cluster.plan();
+      cluster.receive('a');
+      cluster.plan();
+      cluster.nowMs += stepMs;
+      cluster.drive(cluster.promote());
+      cluster.nowMs += stepMs;
+      cluster.report('a', {});
+      cluster.plan();
+      expect(cluster.set).toMatchObject({ primaryId: 'a', standbysWanted: 1 });
+      cluster.hold('a', SET);
+      expect(cluster.view.get('volume', 'a/data')?.users).toEqual([{ service: 'db', slot: 1 }]);
+    },
+  );
+
   test('fails when the primary is lost, so that a failover can follow', () => {
     const cluster = protectedDatabase();
     const transfer = cluster.drive(cluster.promote(), 'syncing');

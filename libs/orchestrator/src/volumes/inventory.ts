@@ -38,7 +38,8 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
   const waiting = new Set<string>();
   for (const inventory of inventories) {
     const { nodeId, volumes, isComplete } = inventory;
-    const incoming = incomingVolumes(tx, inventory, transfersTo.get(nodeId) ?? []);
+    const transfers = transfersTo.get(nodeId) ?? [];
+    const incoming = incomingVolumes(tx, inventory, transfers);
     for (const { name, ...observed } of volumes) {
       observe(tx, index, { name, nodeId, observed, isIncoming: incoming.has(name) });
     }
@@ -48,7 +49,7 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
       (copy) => !reported.has(copy.name) && (!isDataDirectory(copy.name) || wasTracked(index, copy)),
     );
     for (const copy of isComplete ? absent : []) {
-      if (incoming.has(copy.name) || !dropAbsent(tx, index, copy)) {
+      if (incoming.has(copy.name) || hasJustArrived(copy, transfers) || !dropAbsent(tx, index, copy)) {
         waiting.add(nodeId);
       }
     }
@@ -77,6 +78,19 @@ function incomingVolumes(
     transfer.volumes.map(({ name }) => name).filter((name) => isIncoming(transfer, name)),
   );
   return new Set(names);
+}
+
+/** Until its node has confirmed the result of a transfer, a report may be from before it, whatever the clock says. */
+function hasJustArrived(copy: Volume, transfers: readonly VolumeTransfer[]): boolean {
+  const { supersedes, acceptsEmpty } = copy.pendingMark ?? {};
+  return (
+    supersedes !== undefined &&
+    acceptsEmpty !== true &&
+    hasUsers(copy) &&
+    transfers.some(
+      ({ phase, volumes }) => phase === 'completed' && volumes.some(({ name }) => name === copy.name),
+    )
+  );
 }
 
 const isRecent = (tx: WriteTx, atMs: number): boolean => Math.abs(tx.nowMs - atMs) < RESERVATION_MS;

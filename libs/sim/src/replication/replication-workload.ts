@@ -97,7 +97,9 @@ export class ReplicationWorkload {
     const index = new VolumeIndex(tx);
     const problems = index.copies(volume).map((copy) => problemOf(index, copy));
     const [newest] = index.copies(volume).sort((a, b) => epochOf(b) - epochOf(a));
-    if (problems.includes('diverged') && newest !== undefined) {
+    // A restore in the middle of a switchover leaves no copy current.
+    const isUndecided = problems.includes('superseded') && index.copies(volume).every(({ stale }) => stale);
+    if ((problems.includes('diverged') || isUndecided) && newest !== undefined) {
       useVolume(tx, { volume, node: newest.nodeId });
     } else if (problems.includes('outdated')) {
       promoteVolume(tx, { volume, acceptLoss: true, reports: this.#reports() }, this.#env);
