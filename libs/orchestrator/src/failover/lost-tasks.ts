@@ -17,6 +17,8 @@ import type { ReadTx } from '@skep/store';
 
 import { unfitCauseOf, unfitReason } from '../nodes/node-fitness.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
+import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
+import { isLastGoodTask } from '../reconciler/task-fitness.ts';
 import { emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from '../reconciler/task-plan.ts';
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
@@ -130,9 +132,21 @@ function verdictAfterReturn(
     canStay({ task, node, rivals }, service) &&
     serving.every((other) => isSuccessor(other, task));
   if (!isPreferred) {
-    return 'stop';
+    const provenAtMs = proofTime(task, serving, service);
+    return provenAtMs > nowMs ? provenAtMs : 'stop';
   }
   return isBackFor(STABLE_MS) ? 'adopt' : sinceMs + STABLE_MS;
+}
+
+/** With start-first, a task of the last good revision stays until a new one has run for the monitor period. */
+function proofTime(task: Task, serving: readonly Task[], service: Service): number {
+  const { order, monitorNs } = rolloutPolicy(service);
+  const isNeeded =
+    order === 'start-first' &&
+    isAvailable(task) &&
+    isLastGoodTask(service, task) &&
+    serving.every(({ specVersion }) => specVersion === service.specVersion);
+  return isNeeded ? Math.min(...serving.map(({ startedAtMs = 0 }) => startedAtMs)) + monitorNs / 1e6 : 0;
 }
 
 function verdictWhileNoneServes({ task, node, rivals }: Contest, service: Service): Verdict {

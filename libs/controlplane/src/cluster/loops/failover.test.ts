@@ -244,6 +244,26 @@ describe('a node that returns', () => {
     expect(containers()).toEqual([replacementId]);
   });
 
+  test.each([
+    ['keeps the original if the new task fails', 15_000, 'good:1'],
+    ['stops the original once the new task has proved itself', undefined, 'new:2'],
+  ])('during a start-first update, %s', (_, runsMs, image) => {
+    const { cluster, lose, spec, id, taskId, nodeId, containers } = start({
+      update: { order: 'start-first', monitorNs: 30e9 },
+    });
+    cluster.pass(30_000);
+    // The other nodes cannot pull the old image.
+    cluster.images.set('good:1', { endsAs: 'rejected', runsMs: TWO_DAYS_MS });
+    cluster.images.set('new:2', runsMs === undefined ? {} : { endsAs: 'failed', runsMs });
+    lose();
+    cluster.run((tx) => updateService(tx, { service: 'app', spec: withImage(spec, 'new:2') }));
+    cluster.until(() => cluster.running(id).some((task) => task.spec.container.image === 'new:2'), MINUTE_MS);
+    cluster.reviveNode(nodeId);
+    cluster.pass(5 * MINUTE_MS);
+    expect(cluster.running(id).map((task) => task.spec.container.image)).toEqual([image]);
+    expect(containers().includes(taskId)).toBe(runsMs !== undefined);
+  });
+
   test('does not trade a starting replacement for a task that a drain would stop', () => {
     const { cluster, lose, id, nodeId, containers } = start();
     cluster.stepMs = 10_000;
