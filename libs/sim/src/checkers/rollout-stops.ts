@@ -70,8 +70,9 @@ export class RolloutStops {
       return false;
     }
     const { service, tasks } = view;
-    // A task that was not reported as running has had no traffic.
-    if (tasks.find(({ id }) => id === stopped.id)?.status.state !== 'running') {
+    // A task that was not reported as running has had no traffic. One of a failed release stays only while it is ready.
+    const { state, readiness } = tasks.find(({ id }) => id === stopped.id)?.status ?? {};
+    if (state !== 'running' || (readiness === 'failing' && isOfFailedRelease(stopped, service))) {
       return true;
     }
     const replacements = tasks.filter(
@@ -94,6 +95,9 @@ export class RolloutStops {
 
 const isOfCurrentSpec = (task: Task, { spec }: Service): boolean =>
   isDeepEqual(task.spec.container, spec.task.container) && allowsNode(spec, task.nodeId);
+
+const isOfFailedRelease = (task: Task, service: Service): boolean =>
+  service.updateStatus?.failure !== undefined && isUpdatePaused(service) && isOfCurrentSpec(task, service);
 
 const isReadyToStart = ({ status, desiredState, startAfterMs = 0 }: Task, nowMs: number): boolean =>
   status.state === 'ready' && ['ready', 'running'].includes(desiredState) && startAfterMs <= nowMs;
