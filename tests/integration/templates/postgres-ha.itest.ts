@@ -74,10 +74,14 @@ function healthyMembers(): Promise<Task[]> {
 const timeline = async (host = 'h1'): Promise<number> =>
   Number.parseInt(await query('SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)', host), 16);
 
+async function logLines(pattern: RegExp): Promise<string[]> {
+  const { stdout, stderr } = await fixture.swarm('h1', 'service logs --timestamps pg_db');
+  return `${stdout}${stderr}`.split('\n').filter((line) => pattern.test(line));
+}
+
 /** Explains an unexpected promotion. */
 async function roleChanges(): Promise<string> {
-  const { stdout, stderr } = await fixture.swarm('h1', 'service logs --timestamps pg_db');
-  const lines = `${stdout}${stderr}`.split('\n').filter((line) => /promot|demot|switchover/i.test(line));
+  const lines = await logLines(/promot|demot|switchover/i);
   return [...lines.slice(-40), await swarm('service ps pg_db')].join('\n');
 }
 
@@ -166,6 +170,8 @@ test('a new image is rolled out to all members with one switchover', () =>
     }, WAIT);
     await healthyMembers();
     expect(await timeline(), await roleChanges()).toBe(before + 1);
+    // Patroni does not retry such an error of a stopping etcd. A primary that gets one for its lease demotes itself.
+    expect(await logLines(/Unknown error.*error reading from server/)).toEqual([]);
     expect((await fixture.swarm('h1', 'logs', members[0]!.id)).stderr).toContain(
       'received switchover request',
     );

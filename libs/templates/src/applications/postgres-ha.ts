@@ -183,6 +183,9 @@ export const postgresHa: Template = {
     image: ${IMAGE}
     user: etcd
     command: [start-etcd]
+    # While etcd shuts down, it responds with an error that Patroni 4.0 does not retry, so the primary would demote
+    # itself. Patroni does retry after a closed connection, and etcd has all acknowledged writes on disk.
+    stop_signal: SIGKILL
     environment:
       ETCD_NAME: "etcd{{.Task.Slot}}"
       ETCD_DATA_DIR: /var/lib/etcd/data
