@@ -125,7 +125,9 @@ export class HostSets {
     for (const { name, writes, lineage } of members) {
       // A failover may have promoted any of the standbys.
       const received =
-        lineage.stale === 'replaced' ? [...(set.bases?.values() ?? []), set.snapshot] : [set.snapshot];
+        lineage.stale === 'replaced'
+          ? [...(set.bases?.values() ?? [undefined]), set.snapshot]
+          : [set.snapshot];
       const hasDiverged = received.some(
         (snapshot) => snapshot?.volumes.get(name)?.writes.length !== writes.length,
       );

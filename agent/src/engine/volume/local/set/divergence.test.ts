@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { divergedName, isReplicated, type FormerPrimary } from './divergence.ts';
 
 const replicated = { current: { name: 'n', version: 7 }, behind: { name: 'm', version: 5 } };
-const promotion = { transferId: 't', stateAtMs: 0, atMs: 0, version: 9, sequence: 1 };
+const promotion = { transferId: 't', stateAtMs: 0, atMs: 0, version: 9, sequence: 1, fromNodeId: 'source' };
 
 test.each<[string, Partial<FormerPrimary>, boolean]>([
   ['a switchover without later writes', { reasons: ['moved'] }, true],
@@ -11,6 +11,8 @@ test.each<[string, Partial<FormerPrimary>, boolean]>([
   ['a promotion that never ran', { reasons: ['incomplete'], version: 9, promotion }, true],
   ['a failover to a current standby', { successorId: 'current' }, true],
   ['a failover to a standby that was behind', { successorId: 'behind' }, false],
+  ['a promotion and a failover to its source', { version: 9, promotion, successorId: 'source' }, true],
+  ['a promotion and a failover to another standby', { version: 9, promotion, successorId: 'behind' }, false],
   ['the selection of unrelated data', {}, false],
   ['the selection of unrelated data after a promotion', { version: 9, promotion }, false],
   ['a replacement of one of the volumes', { reasons: ['moved', 'replaced'] }, false],

@@ -29,7 +29,9 @@ export function isReplicated({
   if (reasons.every((reason) => reason === 'moved' || reason === 'incomplete')) {
     return isUnwritten || Object.values(replicated).some((snapshot) => snapshot.version === version);
   }
-  return successorId !== undefined && (isUnwritten || replicated[successorId]?.version === version);
+  // Other standbys may lack the last snapshot of a switchover.
+  const isFromSuccessor = isUnwritten && promotion.fromNodeId === successorId;
+  return successorId !== undefined && (isFromSuccessor || replicated[successorId]?.version === version);
 }
 
 /** Returns a free volume name such as `pgdata.diverged-20270104-153000`, with the time in UTC. */
