@@ -35,13 +35,13 @@ const COMMAND = ['sh', '-c', '[ "$VERSION" != broken ] && exec sleep 1000'];
 export function describeRedeploys(fixture: LabFixture, registry: PrivateRegistry): void {
   const { folder } = registry;
   let notifier: ChildProcess | undefined;
-  const imageOf = (name: string, host = registry.host()): string => `${host}/team/${name}:1`;
+  const imageOf = (name: string, host = registry.host(), tag = '1'): string => `${host}/team/${name}:${tag}`;
   const inspect = async (name: string): Promise<ServiceState> =>
     (JSON.parse(await fixture.swarmOk('h1', 'service', 'inspect', name)) as [ServiceState])[0];
 
   /** Pushes a new version and returns its digest. No node keeps the tag. */
-  async function push(name: string, version: string): Promise<string> {
-    const image = imageOf(name);
+  async function push(name: string, version: string, tag?: string): Promise<string> {
+    const image = imageOf(name, undefined, tag);
     const id = await fixture.dockerOk('h1', 'create', '--env', `VERSION=${version}`, fixture.image, 'true');
     await fixture.dockerOk('h1', 'commit', id, image);
     const output = await fixture.dockerOk(
@@ -149,6 +149,24 @@ export function describeRedeploys(fixture: LabFixture, registry: PrivateRegistry
       );
       expect(copied, copied.stderr).toMatchObject({ exitCode: 0 });
       await waitFor('hooked', fixed, 'completed');
+    });
+
+    test('the image watch reports the highest version of a range, and deploys it when the action changes', async () => {
+      await push('ranged', '1');
+      await create('ranged');
+      await push('ranged', '3', '3');
+      const next = await push('ranged', '2', '2');
+      const image = `${imageOf('ranged', undefined, '2')}@${next}`;
+      const update = (flags: string): Promise<string> =>
+        fixture.swarmOk('h1', `service update --detach ${flags} ranged`);
+      await update('--image-watch 1m --image-range <3 --image-action notify');
+      const why = async (): Promise<string> => (await fixture.swarm('h1', 'why ranged')).stdout;
+      await waitUntil('the image is reported', async () => (await why()).includes(image), WAIT);
+      expect((await inspect('ranged')).spec.task.container.image).toBe(imageOf('ranged'));
+      await update('--image-action deploy');
+      await waitFor('ranged', next, 'completed');
+      expect((await inspect('ranged')).spec.task.container.image).toBe(image);
+      expect(await why()).not.toContain('new image');
     });
 
     test('the image watch deploys a new digest, with HEAD requests only', async () => {

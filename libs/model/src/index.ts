@@ -285,7 +285,10 @@ export {
 export { DATA_PATH_CONDITIONS, NodeCondition, ObservedCondition, conditionOf } from './node-condition.ts';
 export { GenericResource, MEMORY_BYTES_MIN, ResourceRequirements } from './resources.ts';
 export {
+  IMAGE_ACTION_LABEL,
+  IMAGE_RANGE_LABEL,
   IMAGE_WATCH_LABEL,
+  availableImageOf,
   RedeployState,
   ServiceWebhook,
   pinnedDigestOf,

@@ -5,6 +5,8 @@ import { StackGitOwner } from './stack-git.ts';
 
 /** The service label that enables the image watch. Its value is the poll interval, or `off`. */
 export const IMAGE_WATCH_LABEL = 'skep.image.watch';
+export const IMAGE_RANGE_LABEL = 'skep.image.range';
+export const IMAGE_ACTION_LABEL = 'skep.image.action';
 
 /**
  * Returns an image reference as `name:tag`, without its digest. The tag is `tag`, or else that of the reference, which
@@ -30,10 +32,22 @@ export const RedeployState = z.strictObject({
   watchedImage: z.string().optional(),
   /** `watchedImage` existed only on nodes. A registry image of the same name must not replace it while they are down. */
   isLocalImage: z.boolean().optional(),
+  /** The image that a watch with the action `notify` has found, until the service runs it. */
+  availableImage: z.strictObject({ image: z.string(), sinceMs: z.int() }).optional(),
   /** Why the image watch fails. */
   watchError: z.strictObject({ message: z.string(), sinceMs: z.int() }).optional(),
 });
 export type RedeployState = z.infer<typeof RedeployState>;
+
+/** Returns the image that the watch has reported, unless the service was updated to it since the last check. */
+export function availableImageOf(service: {
+  readonly redeploy?: RedeployState | undefined;
+  readonly spec: { readonly task: { readonly container: { readonly image: string } } };
+}): RedeployState['availableImage'] {
+  const available = service.redeploy?.availableImage;
+  const pinned = pinnedDigestOf(service.spec.task.container.image);
+  return available !== undefined && pinnedDigestOf(available.image) === pinned ? undefined : available;
+}
 
 /**
  * The redeploy webhook of a service. It is not a field of the service, because an older manager would return that field

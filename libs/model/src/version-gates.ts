@@ -210,6 +210,8 @@ export const VERSION_GATES = {
   projects: { manager: 8 },
   /** `Cluster.floatingIp`, and the call `reportFloatingIp`. */
   storedFloatingIp: { manager: 8 },
+  /** The range and the action of an image watch. An older leader would deploy an image that it should only report. */
+  imageRanges: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

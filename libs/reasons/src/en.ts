@@ -5,6 +5,7 @@ import { effectsEn } from './effects-en.ts';
 import { failoverEn } from './failover-en.ts';
 import { floatingIpEn } from './floating-ip-en.ts';
 import { healthEn } from './health-en.ts';
+import { imageWatchEn } from './image-watch-en.ts';
 import { noticesEn } from './notices-en.ts';
 import { POLICIES_EN } from './policies-en.ts';
 import { quotasEn } from './quotas-en.ts';
@@ -36,6 +37,7 @@ export const en = {
     ...replicationEn.problems,
     ...domainsEn.problems,
     ...floatingIpEn.problems,
+    ...imageWatchEn.problems,
     ...healthEn.problems,
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
     'sched.constraintNode': '{node} does not satisfy the constraint {constraint}.',
@@ -188,6 +190,7 @@ export const en = {
     ...replicationEn.next,
     ...domainsEn.next,
     ...floatingIpEn.next,
+    ...imageWatchEn.next,
     ...healthEn.next,
     'sched.constraint': 'Make a node satisfy the constraint, or change the placement constraints of {self}.',
     'sched.resources': 'Lower the reservations of {self}, or add a node.',
@@ -349,6 +352,7 @@ export const en = {
     ...autoscaleEn.events,
     ...certificatesEn.events,
     ...floatingIpEn.events,
+    ...imageWatchEn.events,
     ...rolloutsEn.events,
     ...schedulesEn.events,
     ...volumesEn.events,

@@ -5,6 +5,7 @@ import { effectsFr } from './effects-fr.ts';
 import { failoverFr } from './failover-fr.ts';
 import { floatingIpFr } from './floating-ip-fr.ts';
 import { healthFr } from './health-fr.ts';
+import { imageWatchFr } from './image-watch-fr.ts';
 import { noticesFr } from './notices-fr.ts';
 import { POLICIES_FR } from './policies-fr.ts';
 import { quotasFr } from './quotas-fr.ts';
@@ -32,6 +33,7 @@ export const fr: Texts = {
     ...replicationFr.problems,
     ...domainsFr.problems,
     ...floatingIpFr.problems,
+    ...imageWatchFr.problems,
     ...healthFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
     'sched.constraintNode': '{node} ne satisfait pas la contrainte {constraint}.',
@@ -192,6 +194,7 @@ export const fr: Texts = {
     ...replicationFr.next,
     ...domainsFr.next,
     ...floatingIpFr.next,
+    ...imageWatchFr.next,
     ...healthFr.next,
     'sched.constraint':
       'Adaptez un nœud à la contrainte, ou modifiez les contraintes de placement de {self}.',
@@ -362,6 +365,7 @@ export const fr: Texts = {
     ...autoscaleFr.events,
     ...certificatesFr.events,
     ...floatingIpFr.events,
+    ...imageWatchFr.events,
     ...rolloutsFr.events,
     ...schedulesFr.events,
     ...volumesFr.events,

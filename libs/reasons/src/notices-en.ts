@@ -1,5 +1,6 @@
 import { autoscaleEn } from './autoscale-en.ts';
 import { failoverEn } from './failover-en.ts';
+import { imageWatchEn } from './image-watch-en.ts';
 import { replicationEn } from './replication-en.ts';
 import { schedulesEn } from './schedules-en.ts';
 import { USAGE_EN } from './usage-en.ts';
@@ -28,6 +29,7 @@ export const noticesEn = {
   nodeConditions: '{count} nodes need attention',
   ...autoscaleEn.notices,
   ...schedulesEn.notices,
+  ...imageWatchEn.notices,
   ...USAGE_EN.notices,
   'over.service': '{name} is healthy again',
   'over.rollout': 'Update of {name} is no longer stalled',

@@ -1,5 +1,6 @@
 import { autoscaleFr } from './autoscale-fr.ts';
 import { failoverFr } from './failover-fr.ts';
+import { imageWatchFr } from './image-watch-fr.ts';
 import { replicationFr } from './replication-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import { USAGE_FR } from './usage-fr.ts';
@@ -28,6 +29,7 @@ export const noticesFr = {
   nodeConditions: '{count} nœuds demandent une intervention',
   ...autoscaleFr.notices,
   ...schedulesFr.notices,
+  ...imageWatchFr.notices,
   ...USAGE_FR.notices,
   'over.service': '{name} est rétabli',
   'over.rollout': 'La mise à jour de {name} n’est plus bloquée',

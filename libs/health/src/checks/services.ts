@@ -1,3 +1,4 @@
+import { availableImageOf } from '@skep/model';
 import {
   causeReason,
   dependencyReason,
@@ -140,5 +141,10 @@ export function checkImageWatches({ services }: ClusterState): CheckResult {
     const reason = { code: 'service.watchFailing', params: { service: service.spec.name, error }, sinceMs };
     return error === undefined ? [] : { subject: serviceSubject(service), severity: 'warning', reason };
   });
-  return { checked: watched.length, findings };
+  const available = watched.flatMap(({ service }): Finding | [] => {
+    const { image, sinceMs } = availableImageOf(service) ?? {};
+    const reason = { code: 'service.newImage', params: { service: service.spec.name, image }, sinceMs };
+    return image === undefined ? [] : { subject: serviceSubject(service), severity: 'info', reason };
+  });
+  return { checked: watched.length, findings: [...findings, ...available] };
 }

@@ -55,6 +55,8 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.data-directories': 'chemins montés de l’hôte qui lient les tâches et sont sauvegardés',
   'skep.plugin.storage': 'emplacement où le plugin de volume stocke les données',
   'skep.image.watch': 'vérifier le tag de l’image à cet intervalle et déployer les nouveaux digests',
+  'skep.image.range': 'suivre la plus haute version d’une plage comme ^1.4, au lieu d’un seul tag',
+  'skep.image.action': 'action de la surveillance lorsqu’une nouvelle image existe',
   'skep.update.deadline': 'durée sans progression avant l’échec d’une mise à jour',
   'skep.after': 'services que les nouvelles tâches attendent',
   'skep.at-most-once': 'ne remplacer une tâche que si son arrêt est certain, même si son nœud est en panne',

@@ -119,6 +119,18 @@ export const SETTINGS = {
     help: 'poll the image tag at this interval and deploy new digests',
     effect: 'imageWatch',
   },
+  'skep.image.range': {
+    // Only managers have the semver library, so they validate the range.
+    type: valueType('text', 'a version range such as ^1.4', (text) =>
+      /^.{1,200}$/.test(text.trim()) ? text.trim() : undefined,
+    ),
+    help: 'follow the highest version in a range such as ^1.4, instead of one tag',
+  },
+  'skep.image.action': {
+    type: oneOf(['deploy', 'notify']),
+    default: 'deploy',
+    help: 'what the image watch does with a new image',
+  },
   'skep.update.deadline': { type: duration('1s', '7d'), help: 'time without progress until an update fails' },
   'skep.after': {
     type: commaList(

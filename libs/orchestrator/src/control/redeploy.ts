@@ -5,6 +5,8 @@ import type { PatchFields, ReadTx, WriteTx } from '@skep/store';
 import { changedFromOf } from './env.ts';
 import { updateService, withImage } from './service.ts';
 
+export { highestVersion, versionRangeProblem } from '../tasks/version-range.ts';
+
 /** What the running tasks of a service without a pinned digest were started from. */
 export interface RunningImages {
   /** All of them run the digest that the tag refers to now. */
@@ -32,23 +34,31 @@ export function decideRedeploy(facts: RedeployFacts): RedeployDecision {
   if (pinned === digest || running?.isCurrent === true) {
     return { type: 'unchanged' };
   }
-  const { rolledBackDigests = [], watchedImage } = service.redeploy ?? {};
-  if (rolledBackDigests.includes(digest)) {
+  if (service.redeploy?.rolledBackDigests?.includes(digest) === true) {
     return { type: 'rolledBack' };
   }
-  if (trigger === 'watch' && watchedImage === image) {
+  if (trigger === 'watch' && isHandled(service, image)) {
     return { type: 'unchanged' };
   }
   return pinned === undefined ? decideUnpinned(facts) : { type: 'update' };
 }
 
+/** Whether the watch has acted on an image. One that it has only reported is checked again, until the service runs it. */
+export function isHandled({ redeploy }: Service, image: string): boolean {
+  return redeploy?.watchedImage === image && redeploy.availableImage?.image !== image;
+}
+
 /** Without a digest in the spec, the current image is known only from the tasks or from the last check. */
-function decideUnpinned({ trigger, service, running }: RedeployFacts): RedeployDecision {
+function decideUnpinned({ trigger, service, image, running }: RedeployFacts): RedeployDecision {
   const tag = taggedNameOf(service.spec.task.container.image) ?? '';
   const { watchedImage = '' } = service.redeploy ?? {};
   const watchedDigest = watchedImage.startsWith(`${tag}@`) ? pinnedDigestOf(watchedImage) : undefined;
   // With nothing to compare, the first check only records the digest. An update would run a completed job again.
-  const isFirstCheck = trigger === 'watch' && running === undefined && watchedDigest === undefined;
+  const isFirstCheck =
+    trigger === 'watch' &&
+    running === undefined &&
+    watchedDigest === undefined &&
+    taggedNameOf(image) === tag;
   return { type: isFirstCheck ? 'unchanged' : 'update' };
 }
 

@@ -1,6 +1,8 @@
 import {
   AT_MOST_ONCE_LABEL,
   FAILOVER_LABEL,
+  IMAGE_ACTION_LABEL,
+  IMAGE_RANGE_LABEL,
   IMAGE_WATCH_LABEL,
   PEER_DISCOVERY_LABEL,
   hasAtMostOnceLabel,
@@ -19,6 +21,7 @@ import type { ReadTx } from '@skep/store';
 import { LEASE_MANAGERS_MIN, managerCount } from '../failover/leases.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { TAKEOVER_LABEL } from '../routes/domain-handover.ts';
+import { versionRangeProblem } from '../tasks/version-range.ts';
 import { invalidField } from './env.ts';
 import { assertNetworkPolicy } from './network-policy.ts';
 import { skepLabelsOf, type NewerRule } from './newer-rules.ts';
@@ -62,6 +65,7 @@ export function settingRules(tx: ReadTx, stored: ServiceSpec | undefined): Newer
     assertAutomaticFailover,
     assertReplication,
     assertImageWatch,
+    assertWatchOptions,
     assertRouteLabels,
     assertNetworkPolicy,
   ];
@@ -154,6 +158,31 @@ function assertImageWatch({ labels, task }: ServiceSpec, tx: ReadTx, stored: Ser
     throw invalidField('task.container.image', noTagMessage(task.container.image));
   }
   assertManagersSupport(tx, 'redeploys', 'image watches');
+}
+
+function assertWatchOptions(
+  { labels, task }: ServiceSpec,
+  tx: ReadTx,
+  stored: ServiceSpec | undefined,
+): void {
+  const changed = [IMAGE_RANGE_LABEL, IMAGE_ACTION_LABEL].find(
+    (label) => labels?.[label] !== undefined && labels[label] !== stored?.labels?.[label],
+  );
+  if (changed === undefined) {
+    return;
+  }
+  if (labels?.[IMAGE_WATCH_LABEL] === undefined) {
+    throw invalidField(
+      `labels.${changed}`,
+      `label ${changed} has no effect without the image watch; also set ${IMAGE_WATCH_LABEL} to an interval such as 1h`,
+    );
+  }
+  const range = settingValue(labels, IMAGE_RANGE_LABEL);
+  const problem = range === undefined ? undefined : versionRangeProblem(task.container.image, range);
+  if (problem !== undefined) {
+    throw invalidField(`labels.${IMAGE_RANGE_LABEL}`, problem);
+  }
+  assertManagersSupport(tx, 'imageRanges', 'version ranges and notifications of the image watch');
 }
 
 export function noTagMessage(image: string): string {

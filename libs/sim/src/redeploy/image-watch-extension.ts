@@ -76,6 +76,7 @@ export class ImageWatchExtension implements WorldExtension {
       images: {
         originOf: () => Promise.resolve({ type: 'registry' }),
         registryDigest: () => this.#respond(manager),
+        registryTags: () => Promise.resolve([]),
         compareTasks: () => Promise.resolve({ isCurrent: false }),
       },
     });

@@ -17,7 +17,7 @@ import { Banner, Panel } from '../../../ui/layout/panel.tsx';
 import { Pending } from '../../../ui/layout/states.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useBlocked } from '../../session/blocked.ts';
-import { watchIntervalMs, watchIntervalOf, watchPatch } from './image-watch.ts';
+import { watchIntervalMs, watchIntervalOf, watchOptionsOf, watchPatch } from './image-watch.ts';
 
 const WatchDialog = lazyDialog(async () => (await import('./watch-dialog.tsx')).WatchDialog);
 
@@ -68,6 +68,18 @@ function ImageWatch({ service }: ServiceProps) {
   const [isEditing, setEditing] = useState(false);
   const interval = watchIntervalOf(service.spec.labels);
   const intervalMs = interval === undefined ? undefined : watchIntervalMs(interval);
+  const { range, isNotifyOnly } = watchOptionsOf(service.spec.labels);
+  const available = service.redeploy?.availableImage?.image;
+  const update = useConfirmation(() => ({
+    title: t('deployTitle', { name: service.spec.name }),
+    text: t('deployText', { image: available ?? '' }),
+    confirm: t('deploy'),
+    command: `swarm service update --image ${available ?? ''} ${service.spec.name}`,
+    act: async () => {
+      const body = { task: { container: { image: available } } };
+      await syncedCall('patchService', { params: { service: service.id }, body });
+    },
+  }));
   const section = useRef<HTMLDivElement>(null);
   const stop = useMutation(async () => {
     await syncedCall('patchService', { params: { service: service.id }, body: watchPatch(undefined) });
@@ -77,7 +89,15 @@ function ImageWatch({ service }: ServiceProps) {
     <Trigger
       ref={section}
       title={t('watch')}
-      text={intervalMs === undefined ? t('watchOff') : t('watchOn', { period: duration(intervalMs) })}
+      text={
+        intervalMs === undefined
+          ? t('watchOff')
+          : t(range === '' ? 'watchOn' : 'watchRange', {
+              period: duration(intervalMs),
+              range,
+              action: isNotifyOnly ? 'notify' : 'deploy',
+            })
+      }
       actions={
         <>
           <Button blocked={blocked} onClick={() => setEditing(true)}>
@@ -92,6 +112,17 @@ function ImageWatch({ service }: ServiceProps) {
       }
     >
       <InlineProblem error={stop.error} />
+      {available === undefined || available === service.spec.task.container.image ? null : (
+        <div className="flex flex-wrap items-center gap-2">
+          <p className="min-w-0 flex-1 break-all">
+            {t('available', { image: available.replace(/(@sha256:\w{12})\w+/, '$1') })}
+          </p>
+          <Button blocked={blocked} onClick={() => update.open()}>
+            {t('deployImage')}
+          </Button>
+        </div>
+      )}
+      {update.dialog}
       {isEditing ? <WatchDialog service={service} onClose={() => setEditing(false)} /> : null}
     </Trigger>
   );

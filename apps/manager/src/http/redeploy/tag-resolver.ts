@@ -9,6 +9,7 @@ import type { RunningImages } from '@skep/orchestrator/control/redeploy';
 import { HostsService, unavailableReason } from '../../agents/hosts.service.ts';
 import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { ImageProvenance } from '../../planning/image-provenance.ts';
+import { RegistryQueries } from '../../planning/registry-queries.ts';
 import { isRunByAll } from '../services/image-tag.ts';
 import { RESOLVE_MS, resolverNodeOf } from '../services/image-updater.ts';
 
@@ -19,6 +20,7 @@ export class TagResolver implements RedeployImages {
     @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(HostsService) private readonly hosts: HostsService,
     @Inject(ImageProvenance) private readonly provenance: ImageProvenance,
+    @Inject(RegistryQueries) private readonly registries: RegistryQueries,
   ) {}
 
   verify({ spec }: Service, image: string): ReturnType<ImageProvenance['verify']> {
@@ -61,6 +63,14 @@ export class TagResolver implements RedeployImages {
       return (await this.hosts.send(resolverNode, request, RESOLVE_MS)).digest;
     } catch (error) {
       throw isSwarmError(error) ? registryError(tag, error) : error;
+    }
+  }
+
+  async registryTags({ id }: Service, tag: string): Promise<readonly string[]> {
+    try {
+      return (await this.registries.tags(tag, id)).tags;
+    } catch (error) {
+      throw isSwarmError(error) ? registryError(`the versions of ${tag}`, error) : error;
     }
   }
 

@@ -1,5 +1,5 @@
 import { serviceSubject, silenceOf, type HealthReport, type ReportedFinding } from '@skep/health';
-import type { Service } from '@skep/model';
+import { availableImageOf, type Service } from '@skep/model';
 import { stackOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
@@ -26,6 +26,7 @@ export function evaluateConditions(
       ...withRollouts(tx, alerts, nowMs),
       ...jobs.flatMap((job) => unreportedRun(tx, job, nowMs) ?? []).filter(({ key }) => !current.has(key)),
       ...jobs.flatMap((job) => missedRunEvent(job, nowMs) ?? []),
+      ...tx.list('service').flatMap((service) => newImageEvent(service, nowMs) ?? []),
       ...events.map((event) => incidentOf(tx, event)),
     ].map((condition) => (isSilenced(tx, condition, nowMs) ? { ...condition, isSilenced: true } : condition)),
     indeterminate: new Set([
@@ -96,4 +97,16 @@ function missedRunEvent(job: Service, nowMs: number): Condition | undefined {
   return run === undefined || Math.abs(nowMs - run.atMs) > EVENT_MAX_AGE_MS
     ? undefined
     : runCondition(job, `${EVENT_PREFIX}missed:${job.id}:${String(run.number)}`, 'service.runMissed', run);
+}
+
+/** Returns the one-time event for an image that the watch of a service has reported. */
+function newImageEvent(service: Service, nowMs: number): Condition | undefined {
+  const { image, sinceMs = -Infinity } = availableImageOf(service) ?? {};
+  if (image === undefined || Math.abs(nowMs - sinceMs) > EVENT_MAX_AGE_MS) {
+    return undefined;
+  }
+  const { name, labels } = service.spec;
+  const reason = { code: 'service.newImage', params: { service: name, image }, sinceMs };
+  const key = `${EVENT_PREFIX}image:${service.id}:${String(sinceMs)}`;
+  return { key, kind: 'rollout', name, stack: stackOf(labels), severity: 'info', reason, holdMs: 0 };
 }

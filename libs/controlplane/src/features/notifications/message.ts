@@ -136,7 +136,7 @@ function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeT
   // All items of a one-time event have the same code.
   const code = items[0]?.reason?.code ?? '';
   const eventKey =
-    /^(?:volume|deployment|stack)\./.test(code) || code === 'service.runMissed'
+    /^(?:volume|deployment|stack)\./.test(code) || code === 'service.runMissed' || code === 'service.newImage'
       ? code
       : code === 'service.rolledBack'
         ? 'rolledBack'

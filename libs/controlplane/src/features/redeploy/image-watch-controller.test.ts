@@ -18,6 +18,8 @@ class Fixture extends MemoryState {
   jitter = 0;
   readonly originOf = vi.fn<RedeployImages['originOf']>(() => Promise.resolve({ type: 'unknown' }));
   readonly registryDigest = vi.fn<RedeployImages['registryDigest']>(() => Promise.resolve(this.digest));
+  tags = ['1.0.0', '1.1.0', '2.0.0'];
+  readonly registryTags = vi.fn<RedeployImages['registryTags']>(() => Promise.resolve(this.tags));
   readonly loop: ControllerLoop<ImageWatchController>;
 
   constructor() {
@@ -28,6 +30,7 @@ class Fixture extends MemoryState {
       images: {
         originOf: this.originOf,
         registryDigest: this.registryDigest,
+        registryTags: this.registryTags,
         compareTasks: () => Promise.resolve(undefined),
       },
     };
@@ -39,8 +42,8 @@ class Fixture extends MemoryState {
     return this.recordedEvents().map(({ action }) => action);
   }
 
-  create(name = 'web', image = 'app:1@sha256:1', interval = '1m'): Service {
-    const labels = { [IMAGE_WATCH_LABEL]: interval };
+  create(name = 'web', image = 'app:1@sha256:1', interval = '1m', options = {}): Service {
+    const labels = { [IMAGE_WATCH_LABEL]: interval, ...options };
     const spec = { name, labels, task: { container: { image } }, mode: { type: 'global' } } as const;
     return this.run((tx) => createService(tx, spec, this));
   }
@@ -204,4 +207,84 @@ test('reports an image without a tag, and removes the state when the watch is di
   leader.update((spec) => ({ ...spec, labels: { [IMAGE_WATCH_LABEL]: 'off' } }));
   await minutes(1);
   expect(leader.service().redeploy).toBeUndefined();
+});
+
+const RANGE = { 'skep.image.range': '^1' };
+const NOTIFY = { 'skep.image.action': 'notify' };
+
+test.each(['app:1.0.0@sha256:0', 'app:1.0.0'])(
+  '%s follows the highest version of its range',
+  async (image) => {
+    leader.create('web', image, '1m', RANGE);
+    await firstPoll();
+    expect(leader.image()).toBe('app:1.1.0@sha256:1');
+    leader.finishUpdate();
+    [leader.tags, leader.digest] = [[...leader.tags, '1.10.0', '1.11.0-rc1'], 'sha256:2'];
+    await minutes(1);
+    expect(leader.image()).toBe('app:1.10.0@sha256:2');
+  },
+);
+
+test('a version that was rolled back is skipped until a higher one exists', async () => {
+  leader.create('web', 'app:1.0.0@sha256:0', '1m', RANGE);
+  await firstPoll();
+  leader.run((tx) => rollbackService(tx, { service: 'web' }));
+  leader.finishUpdate();
+  leader.failOver();
+  await minutes(2);
+  expect(leader.image()).toBe('app:1.0.0@sha256:0');
+  [leader.tags, leader.digest] = [['1.1.0', '1.1.1'], 'sha256:2'];
+  await minutes(1);
+  expect(leader.image()).toBe('app:1.1.1@sha256:2');
+});
+
+test('a range without a matching version is an error, and downgrades nothing', async () => {
+  leader.create('web', 'app:2.0.0@sha256:0', '1m', RANGE);
+  await firstPoll();
+  expect(leader.image()).toBe('app:2.0.0@sha256:0');
+  expect(leader.service().redeploy?.watchError?.message).toContain('the range ^1 contains neither app:2.0.0');
+});
+
+test('a rate limit on the list of tags pauses the checks', async () => {
+  leader.registryTags.mockRejectedValue(new SwarmError('resource_exhausted', 'too many requests'));
+  leader.create('web', 'app:1.0.0@sha256:0', '1m', RANGE);
+  await minutes(9);
+  expect(leader.registryTags).toHaveBeenCalledOnce();
+});
+
+test('notify reports each image once, also across a failover, until the service runs it', async () => {
+  leader.create('web', 'app:1.0.0@sha256:0', '1m', { ...RANGE, ...NOTIFY });
+  await firstPoll();
+  const { logIndex } = leader.store;
+  leader.failOver();
+  await minutes(2);
+  expect([leader.image(), leader.events]).toEqual(['app:1.0.0@sha256:0', ['service.imageAvailable']]);
+  expect(leader.store.logIndex).toBe(logIndex);
+  expect(leader.service().redeploy?.availableImage?.image).toBe('app:1.1.0@sha256:1');
+  leader.update((spec) => withImage(spec, 'app:1.1.0@sha256:1'));
+  leader.finishUpdate();
+  await minutes(1);
+  expect(leader.service().redeploy?.availableImage).toBeUndefined();
+});
+
+test('a reported image is deployed when the action changes to deploy', async () => {
+  leader.create('web', 'app:1@sha256:0', '1m', NOTIFY);
+  await firstPoll();
+  leader.update((spec) => ({ ...spec, labels: { [IMAGE_WATCH_LABEL]: '1m' } }));
+  leader.finishUpdate();
+  await minutes(1);
+  expect([leader.image(), leader.service().redeploy?.availableImage]).toEqual(['app:1@sha256:1', undefined]);
+});
+
+test.each([
+  ['app:1.0', { 'skep.image.range': 'newest' }, 'is not a version range'],
+  ['app:stable', RANGE, 'is not a version such as'],
+  ['app:1', { 'skep.image.action': 'email' }, 'use "deploy" or "notify"'],
+])('rejects %s with %j', (image, options, message) => {
+  expect(() => leader.create('web', image, '1m', options)).toThrow(message);
+});
+
+test('rejects an option without the watch', () => {
+  leader.create();
+  expect(() => leader.update((spec) => ({ ...spec, labels: NOTIFY }))).toThrow('has no effect without');
 });

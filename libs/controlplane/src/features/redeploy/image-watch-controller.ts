@@ -1,6 +1,7 @@
-import { errorMessage, isSwarmError } from '@skep/kernel';
-import type { Service } from '@skep/model';
+import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
+import { IMAGE_RANGE_LABEL, type Service } from '@skep/model';
 import { canRedeploy } from '@skep/orchestrator';
+import { highestVersion } from '@skep/orchestrator/control/redeploy';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';
 import type { ChangesState } from '../../consensus/state/state-access.ts';
@@ -94,17 +95,20 @@ export class ImageWatchController implements Controller {
     const { images, clock, random } = this.#ports;
     this.#polling.add(key);
     let request: Promise<string> | undefined;
+    let listing: Promise<readonly string[]> | undefined;
+    const pauseAtRateLimit = (error: unknown): never => {
+      if (isSwarmError(error, 'resource_exhausted')) {
+        this.#pausedUntilMs.set(account, clock.monotonicMs() + RATE_LIMIT_PAUSE_MS);
+      }
+      throw error;
+    };
     const shared: RedeployImages = {
       originOf: (service, tag) => images.originOf(service, tag),
       compareTasks: (service, digest) => images.compareTasks(service, digest),
       verify: async (service, image) => images.verify?.(service, image),
       registryDigest: (service, tag) =>
-        (request ??= images.registryDigest(service, tag).catch((error: unknown) => {
-          if (isSwarmError(error, 'resource_exhausted')) {
-            this.#pausedUntilMs.set(account, clock.monotonicMs() + RATE_LIMIT_PAUSE_MS);
-          }
-          throw error;
-        })),
+        (request ??= images.registryDigest(service, tag).catch(pauseAtRateLimit)),
+      registryTags: (service, tag) => (listing ??= images.registryTags(service, tag).catch(pauseAtRateLimit)),
     };
     const results = await Promise.all(idle.map((watched) => this.#check(watched, shared)));
     const failures = results.includes(true) ? 0 : (this.#polls.get(key)?.failures ?? 0) + 1;
@@ -114,12 +118,16 @@ export class ImageWatchController implements Controller {
   }
 
   /** Returns false if the check failed. It never throws. */
-  async #check({ service, tag }: WatchedService, images: RedeployImages): Promise<boolean> {
+  async #check(watched: WatchedService, images: RedeployImages): Promise<boolean> {
+    const { service, isReportOnly } = watched;
     try {
-      const plan = await planRedeploy(images, { trigger: 'watch', service, tag });
-      await this.#recorder.apply(plan);
+      const tag = await followedTag(images, watched);
+      const plan = await planRedeploy(images, { trigger: 'watch', service, tag, isReportOnly });
+      await (isReportOnly
+        ? this.#recorder.report(plan, this.#ports.clock.nowMs())
+        : this.#recorder.apply(plan));
       this.#failing.delete(service.id);
-      if (plan.decision.type === 'update') {
+      if (plan.decision.type === 'update' && !isReportOnly) {
         this.#ports.log.info(
           { service: service.spec.name, image: plan.image },
           'image watch updated a service',
@@ -149,6 +157,19 @@ export class ImageWatchController implements Controller {
       });
     }
   }
+}
+
+/** @throws SwarmError `not_found` if the range has no version to follow. */
+async function followedTag(images: RedeployImages, { service, tag, range }: WatchedService): Promise<string> {
+  const followed =
+    range === undefined ? tag : highestVersion(tag, range, await images.registryTags(service, tag));
+  if (followed === undefined) {
+    throw new SwarmError(
+      'not_found',
+      `the range ${range ?? ''} contains neither ${tag} nor a higher version with a tag of the same format; change the label ${IMAGE_RANGE_LABEL} or the image`,
+    );
+  }
+  return followed;
 }
 
 /** Removes the entries whose key belongs to none of the items. */

@@ -3,6 +3,7 @@ import { pinnedDigestOf, taggedNameOf, type Actor, type Service } from '@skep/mo
 import { admissionNotes, type ImageFacts } from '@skep/orchestrator/control/quota';
 import {
   decideRedeploy,
+  isHandled,
   redeployService,
   requireUnchanged,
   type RedeployDecision,
@@ -31,6 +32,8 @@ export interface RedeployImages {
   originOf(service: Service, tag: string): Promise<ImageOrigin>;
   /** Sends one request to the registry, with the credentials that apply to the service. */
   registryDigest(service: Service, tag: string): Promise<string>;
+  /** Lists the tags of the repository in its registry. */
+  registryTags(service: Service, tag: string): Promise<readonly string[]>;
   /** Compares the images of the running tasks with a digest. Returns undefined if no task runs. */
   compareTasks(service: Service, digest: string): Promise<RunningImages | undefined>;
   /** Verifies the signature of an image, if the service's project requires one. */
@@ -48,10 +51,18 @@ export interface RedeployPlan {
   readonly decision: RedeployDecision;
 }
 
+interface RedeployRequest {
+  readonly trigger: Trigger;
+  readonly service: Service;
+  readonly tag: string;
+  /** The image will not be deployed, so its signature is not verified. */
+  readonly isReportOnly?: boolean;
+}
+
 /** Resolves a tag and decides what to do with a service. It changes nothing. */
 export async function planRedeploy(
   images: RedeployImages,
-  { trigger, service, tag }: { readonly trigger: Trigger; readonly service: Service; readonly tag: string },
+  { trigger, service, tag, isReportOnly = false }: RedeployRequest,
 ): Promise<RedeployPlan> {
   const origin = await images.originOf(service, tag);
   const { isLocalImage, watchedImage = '' } = service.redeploy ?? {};
@@ -65,10 +76,11 @@ export async function planRedeploy(
   const image = `${tag}@${digest}`;
   const isKnown =
     pinnedDigestOf(service.spec.task.container.image) !== undefined ||
-    (trigger === 'watch' && watchedImage === image);
+    (trigger === 'watch' && isHandled(service, image));
   const running = isKnown ? undefined : await images.compareTasks(service, digest);
   const decision = decideRedeploy({ trigger, service, image, running });
-  const signature = decision.type === 'update' ? await images.verify?.(service, image) : undefined;
+  const signature =
+    decision.type === 'update' && !isReportOnly ? await images.verify?.(service, image) : undefined;
   return { trigger, service, image, isLocal: origin.type === 'nodes', signature, decision };
 }
 

@@ -14,7 +14,12 @@ import { commitRedeploy, redeployChange, type RedeployPlan } from './redeploy.ts
 import { watchSettingOf } from './watch-schedule.ts';
 
 const ERROR_LENGTH_MAX = 2000;
-const NO_WATCH = { watchedImage: undefined, isLocalImage: undefined, watchError: undefined } as const;
+const NO_WATCH = {
+  watchedImage: undefined,
+  isLocalImage: undefined,
+  availableImage: undefined,
+  watchError: undefined,
+} as const;
 
 type StateChanges = PatchFields<RedeployState>;
 
@@ -55,6 +60,20 @@ export class WatchRecorder {
     });
   }
 
+  /** Records the image of a plan instead of deploying it. @throws SwarmError `version_conflict`. */
+  report(plan: RedeployPlan, nowMs: number): Promise<void> {
+    const { service, image, decision } = plan;
+    const previous = service.redeploy?.availableImage;
+    if (decision.type !== 'update') {
+      return this.#write(service, stateAfter(plan), []);
+    }
+    return previous?.image === image
+      ? this.#write(service, { ...stateAfter(plan), availableImage: previous }, [])
+      : this.#write(service, { ...stateAfter(plan), availableImage: { image, sinceMs: nowMs } }, [
+          availableEvent(service, image),
+        ]);
+  }
+
   /** Records an error on the service. Only the first of consecutive errors is an event. */
   fail(service: Service, error: string, nowMs: number): Promise<void> {
     const message = error.slice(0, ERROR_LENGTH_MAX);
@@ -89,8 +108,19 @@ function stateAfter({ service, image, isLocal }: RedeployPlan): StateChanges {
   return {
     watchedImage: image,
     isLocalImage: isLocal ? true : undefined,
+    availableImage: undefined,
     watchError: undefined,
     rolledBackDigests: rolledBack?.length === 0 ? undefined : rolledBack,
+  };
+}
+
+function availableEvent({ id, spec: { name } }: Service, image: string): EventDraft {
+  return {
+    action: 'service.imageAvailable',
+    severity: 'info',
+    target: { kind: 'service', id, name },
+    message: `a new image is available for service ${name}: ${image}`,
+    attributes: { image },
   };
 }
 

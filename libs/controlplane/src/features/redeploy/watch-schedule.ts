@@ -1,8 +1,15 @@
 import { backoffMs } from '@skep/kernel';
-import { IMAGE_WATCH_LABEL, imageRepositoryOf, taggedNameOf, type Service } from '@skep/model';
-import { readSetting } from '@skep/model/settings';
+import {
+  IMAGE_ACTION_LABEL,
+  IMAGE_RANGE_LABEL,
+  IMAGE_WATCH_LABEL,
+  imageRepositoryOf,
+  taggedNameOf,
+  type Service,
+} from '@skep/model';
+import { readSetting, settingValue } from '@skep/model/settings';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
-import { isBusy } from '@skep/orchestrator/control/redeploy';
+import { isBusy, versionRangeProblem } from '@skep/orchestrator/control/redeploy';
 import { noTagMessage } from '@skep/orchestrator/control/service-settings';
 import type { ReadTx } from '@skep/store';
 
@@ -17,7 +24,14 @@ const JITTER = 0.1;
 export type WatchSetting =
   | { readonly type: 'off' }
   | { readonly type: 'invalid'; readonly message: string }
-  | { readonly type: 'on'; readonly tag: string; readonly intervalMs: number };
+  | ({ readonly type: 'on'; readonly intervalMs: number } & WatchTarget);
+
+interface WatchTarget {
+  readonly tag: string;
+  /** The watch follows the highest version in this range, starting at `tag`. */
+  readonly range?: string | undefined;
+  readonly isReportOnly: boolean;
+}
 
 export function watchSettingOf({ spec, pendingDelete }: Service): WatchSetting {
   const interval = readSetting(pendingDelete === true ? undefined : spec.labels, IMAGE_WATCH_LABEL);
@@ -29,17 +43,22 @@ export function watchSettingOf({ spec, pendingDelete }: Service): WatchSetting {
   }
   const { image } = spec.task.container;
   const tag = taggedNameOf(image);
-  return tag === undefined
-    ? { type: 'invalid', message: noTagMessage(image) }
-    : { type: 'on', tag, intervalMs: interval.value };
+  if (tag === undefined) {
+    return { type: 'invalid', message: noTagMessage(image) };
+  }
+  const range = settingValue(spec.labels, IMAGE_RANGE_LABEL);
+  const problem = range === undefined ? undefined : versionRangeProblem(image, range);
+  const isReportOnly = settingValue(spec.labels, IMAGE_ACTION_LABEL) === 'notify';
+  return problem === undefined
+    ? { type: 'on', tag, range, isReportOnly, intervalMs: interval.value }
+    : { type: 'invalid', message: problem };
 }
 
-export interface WatchedService {
+export interface WatchedService extends WatchTarget {
   readonly service: Service;
-  readonly tag: string;
 }
 
-/** The services that share one request, because they have the same tag and the same credentials. */
+/** The services that share one request, because they have the same tag, options and credentials. */
 export interface WatchGroup {
   readonly key: string;
   /** The registry and the credentials, to which a rate limit applies. */
@@ -55,19 +74,22 @@ export function watchGroups(tx: ReadTx): WatchGroup[] {
   for (const service of tx.list('service')) {
     const setting = watchSettingOf(service);
     if (setting.type === 'on') {
-      const { tag, intervalMs } = setting;
+      const { tag, range, isReportOnly, intervalMs } = setting;
       // Compared by value, because a stack deploy stores a copy of the same credentials for each service.
       const logins = credentialsFor(tx, { serviceId: service.id, image: tag }).map(
         ({ credentials, helper }) => credentials ?? helper,
       );
       const account = JSON.stringify([imageRepositoryOf(tag).registry, logins]);
-      const key = `${fullTag(parseImageName(tag))} ${account}`;
+      const key = JSON.stringify([fullTag(parseImageName(tag)), range, isReportOnly, account]);
       const group = groups.get(key);
       groups.set(key, {
         key,
         account,
         intervalMs: Math.min(intervalMs, group?.intervalMs ?? Infinity),
-        idle: [...(group?.idle ?? []), ...(isBusy(tx, service) ? [] : [{ service, tag }])],
+        idle: [
+          ...(group?.idle ?? []),
+          ...(isBusy(tx, service) ? [] : [{ service, tag, range, isReportOnly }]),
+        ],
       });
     }
   }

@@ -9,6 +9,7 @@ import {
   type ServiceSpec,
   type StackDefinition,
 } from '@skep/model';
+import { settingValue } from '@skep/model/settings';
 import type { ReadTx } from '@skep/store';
 
 import { LEASE_MANAGERS_MIN, managerCount } from '../../failover/leases.ts';
@@ -24,6 +25,7 @@ interface DroppedLabel {
 const IMAGE_WATCH: DroppedLabel = {
   label: IMAGE_WATCH_LABEL,
   reason: 'the image watch is off until the next deploy',
+  replacement: { [IMAGE_WATCH_LABEL]: 'off' },
 };
 
 /** After a disaster, the data must not wait for more managers. The service still never runs twice. */
@@ -37,7 +39,7 @@ function droppedLabels(tx: ReadTx, spec: ServiceSpec): DroppedLabel[] {
   const isNewLease =
     hasAutomaticFailover(spec) && !hasAutomaticFailover(tx.byName('service', spec.name)?.spec ?? {});
   return [
-    ...(spec.labels?.[IMAGE_WATCH_LABEL] === undefined ? [] : [IMAGE_WATCH]),
+    ...(settingValue(spec.labels, IMAGE_WATCH_LABEL) === undefined ? [] : [IMAGE_WATCH]),
     ...(isNewLease && managerCount(tx) < LEASE_MANAGERS_MIN ? [FAILOVER] : []),
   ];
 }

@@ -17,6 +17,7 @@ import { runsOnce } from '../../tasks/good-revision.ts';
 import { restoreImageDigest } from '../../tasks/image-digests.ts';
 import { withTargetReplicas } from '../../tasks/sidecars.ts';
 import { isMigration, runStateOf, skipRun, waitsForCompletion } from '../../tasks/skipped-run.ts';
+import { followedVersion } from '../../tasks/version-range.ts';
 import type { ControlEnv } from '../env.ts';
 import { resolveService } from '../resolve.ts';
 import { resolveServiceSpec } from '../service-spec.ts';
@@ -123,7 +124,8 @@ function applyDefinition(
     };
   }
   assertSameMode(existing, spec);
-  const declared = withForceUpdate(withImage(stamped, image), existing);
+  const followed = isReset || rollback !== undefined ? undefined : followedVersion(existing.spec, spec);
+  const declared = withForceUpdate(withImage(stamped, followed ?? image), existing);
   const fromFile = withAutoscaledReplicas(withDefaultLimits(tx, declared, existing.spec), existing.spec);
   const isUnchanged = isFromFile(existing.spec, spec) && !isReset;
   // A newer digest from a registry is drift, which a rollback keeps too.
