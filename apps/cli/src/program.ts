@@ -23,6 +23,7 @@ import { registerNode } from './commands/node/node.ts';
 import { registerRebalance } from './commands/node/rebalance.ts';
 import { registerNotification } from './commands/notification.ts';
 import { registerPayload } from './commands/payload/payload.ts';
+import { registerSops, registerVault } from './commands/payload/secret-sources.ts';
 import { registerPortForward } from './commands/port-forward/port-forward.ts';
 import { registerProject } from './commands/project/project.ts';
 import { addAllProjects } from './commands/project/scope.ts';
@@ -80,6 +81,8 @@ export function createProgram(): Command {
   registerTask(program);
   registerPayload(program, 'secret');
   registerPayload(program, 'config');
+  registerSops(program);
+  registerVault(program);
   registerDomain(program);
   registerProxy(program);
   registerFloatingIp(program);

@@ -28,6 +28,7 @@ import { QuotasModule } from './http/quotas/quotas.module.ts';
 import { RebalanceModule } from './http/rebalance/rebalance.module.ts';
 import { RedeployModule } from './http/redeploy/redeploy.module.ts';
 import { RegistriesModule } from './http/registries/registries.module.ts';
+import { SecretSourcesModule } from './http/secret-sources/secret-sources.module.ts';
 import { ServicesModule } from './http/services/services.module.ts';
 import { SsoModule } from './http/sso/sso.module.ts';
 import { StacksModule } from './http/stacks/stacks.module.ts';
@@ -68,6 +69,7 @@ import { WebSocketModule } from './ws/ws.module.ts';
     RedeployModule,
     AutoscaleModule,
     QuotasModule,
+    SecretSourcesModule,
     RebalanceModule,
     RegistriesModule,
     ServicesModule,

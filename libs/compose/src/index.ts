@@ -30,3 +30,11 @@ export { parseTemplate, type TemplateResult } from './template/parse-template.ts
 export { listNames, mergeServices } from './diagnostics/warnings.ts';
 export { canonicalSource, isWithinSource, type DeployedDirectories } from './specs/directory-locations.ts';
 export { settingsSchema } from './settings/json-schema.ts';
+export {
+  hasSopsMac,
+  parseSopsValue,
+  renderSopsFile,
+  renderSopsVariable,
+  type SopsFile,
+  type SopsVariable,
+} from './files/sops-file.ts';

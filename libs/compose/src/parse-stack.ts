@@ -17,6 +17,7 @@ import {
 import { groupWarnings } from './diagnostics/warnings.ts';
 import { ComposeLoader } from './files/compose-loader.ts';
 import { withActiveProfiles } from './files/profiles.ts';
+import { parseSopsValue } from './files/sops-file.ts';
 import { StackFiles } from './files/stack-files.ts';
 import { UNCHANGED, toStoredText, type StoredText } from './files/stored-text.ts';
 import { withSettingLabels } from './settings/nested-settings.ts';
@@ -24,6 +25,7 @@ import { composeFile, type ComposeFile, type ComposeService } from './shape/comp
 import { BundledFiles, deployedFilesOf } from './specs/bundled-files.ts';
 import { DataDirectories } from './specs/data-directories.ts';
 import { DirectoryLocations, type DeployedDirectories } from './specs/directory-locations.ts';
+import { EncryptedFiles } from './specs/encrypted-files.ts';
 import { fieldPositionsOf, hostAccessPositionsOf, type FieldPositions } from './specs/field-positions.ts';
 import { sourceOf } from './specs/field-sources.ts';
 import { withImpliedVolumes } from './specs/implied-volumes.ts';
@@ -147,6 +149,7 @@ function readStack(input: StackInput): StackResult {
   const root = active && withSettingLabels(active, report);
   const finish = (stack?: () => StackSpecs): StackResult => {
     const specs = stack?.();
+    findings.push(...encryptedVariables(names, variables));
     const diagnostics = resolveFindings(root, source, findings);
     const { missing } = files;
     return specs === undefined || diagnostics.some(({ severity }) => severity === 'error')
@@ -177,6 +180,7 @@ function readStack(input: StackInput): StackResult {
       files,
       builtImages: builtImagesOf(file, name, variable),
       bundled,
+      encrypted: new EncryptedFiles(name),
       data: new DataDirectories(),
       locations: new DirectoryLocations(binds, file['x-skep']?.data_directories, input.directories),
       kept,
@@ -227,6 +231,17 @@ const rankOf = ({ severity, isDangerous }: Diagnostic): number =>
   severity === 'error' ? 0 : isDangerous === true ? 1 : 2;
 
 const compare = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1);
+
+/** An interpolated value appears in specs and plans, so it is never decrypted. */
+function encryptedVariables({ open, secret }: VariableNames, variables: Variables): Finding[] {
+  return [...new Set([...open, ...secret])]
+    .filter((name) => parseSopsValue(ownValue(variables, name) ?? '') !== undefined)
+    .map((name) => ({
+      severity: 'error',
+      path: [],
+      message: `variable ${name} is encrypted with SOPS, so it cannot be interpolated; list its file under env_file instead`,
+    }));
+}
 
 function tooManyObjects({ services, networks, secrets, configs }: ComposeFile): string | undefined {
   const count = [services, networks, secrets, configs].reduce(

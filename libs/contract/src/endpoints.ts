@@ -28,6 +28,7 @@ import { registryEndpoints } from './endpoints/registries.ts';
 import { configEndpoints, networkEndpoints, secretEndpoints } from './endpoints/resources.ts';
 import { scheduleEndpoints } from './endpoints/schedules.ts';
 import { secondFactorEndpoints } from './endpoints/second-factor.ts';
+import { secretSourceEndpoints } from './endpoints/secret-sources.ts';
 import { serviceEndpoints } from './endpoints/services.ts';
 import { sessionEndpoints } from './endpoints/session.ts';
 import { silenceEndpoints } from './endpoints/silences.ts';
@@ -68,6 +69,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof deploymentEndpoints &
   typeof autoscaleEndpoints &
   typeof quotaEndpoints &
+  typeof secretSourceEndpoints &
   typeof findingEndpoints &
   typeof rebalanceEndpoints &
   typeof domainEndpoints &
@@ -121,6 +123,7 @@ export const ENDPOINTS: Endpoints = {
   ...deploymentEndpoints,
   ...autoscaleEndpoints,
   ...quotaEndpoints,
+  ...secretSourceEndpoints,
   ...findingEndpoints,
   ...rebalanceEndpoints,
   ...domainEndpoints,

@@ -216,3 +216,4 @@ export {
   STACK_TOKEN_PERMISSIONS,
   isProjectPermission,
 } from './schemas/project-permissions.ts';
+export type { SopsKeysView, VaultView } from './endpoints/secret-sources.ts';

@@ -4,8 +4,10 @@ import type {
   HeartbeatStatus,
   ManagerReport,
   Node,
+  Secret,
   Service,
   SsoStatus,
+  VaultCheck,
 } from '@skep/model';
 import type { FloatingIpHookStatus } from '@skep/model/floating-ip';
 import type { NodeLookup, QuorumLoss, ServiceSummary } from '@skep/reasons';
@@ -64,6 +66,8 @@ export interface Observations {
     | readonly (HeartbeatStatus &
         Pick<AuditCursor, 'lost'> & { name: string; pending?: number | undefined })[]
     | undefined;
+  /** Returns undefined until this leader has checked a secret from Vault. */
+  readonly vaultCheckOf?: (secret: Secret) => VaultCheck | undefined;
   readonly usage: Usage;
   readonly autoscalers?: readonly AutoscaleStatus[];
   readonly managers?: readonly ManagerReport[];

@@ -498,3 +498,11 @@ export {
 } from './finding.ts';
 export { isSidecar, parseSidecarNetwork, sidecarNetwork, sidecarTargetOf } from './sidecar.ts';
 export { isTimeZone } from './settings/value-types.ts';
+export type { SopsKey } from './project.ts';
+export {
+  DEFAULT_VAULT_INTERVAL_MS,
+  VAULT_LABEL,
+  VaultSettings,
+  type VaultCheck,
+  type VaultConnection,
+} from './vault.ts';

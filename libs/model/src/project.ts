@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
 import { ProjectQuota } from './quota.ts';
+import { VaultConnection } from './vault.ts';
 
 const SLUG = /^[a-z][a-z0-9]*(?:-[a-z0-9]+)*$/;
 const SLUG_RULE =
@@ -45,6 +46,10 @@ export const Share = z.strictObject({
 });
 export type Share = z.infer<typeof Share>;
 
+/** An age key for SOPS. The managers derive it from the salt and a key of the cluster. */
+const SopsKey = z.strictObject({ salt: z.string(), createdAtMs: z.int() });
+export type SopsKey = z.infer<typeof SopsKey>;
+
 /**
  * A project owns every object whose name has its prefix. Its ID is its name. The default project has an object only
  * after its first change.
@@ -56,6 +61,9 @@ export const Project = z.strictObject({
   bindings: z.array(RoleBinding).optional(),
   shares: z.array(Share).optional(),
   quota: ProjectQuota.optional(),
+  /** Newest first. Absent until the first rotation. */
+  sopsKeys: z.array(SopsKey).optional(),
+  vault: VaultConnection.optional(),
   /** Counts the changes that the quota has admitted. Two concurrent ones conflict on it. */
   admissions: z.int().optional(),
   /** A removed project keeps its prefix. Otherwise its logs and backups would pass to the default project. */

@@ -19,6 +19,8 @@ export const Secret = z.strictObject({
   ...objectMetaShape,
   spec: SecretSpec,
   data: z.instanceof(Uint8Array),
+  /** The services that have not yet been updated to this value from Vault. */
+  pendingServiceIds: z.array(z.string()).optional(),
   /** Present after its removal, until no last good revision needs it. */
   pendingDelete: z.literal(true).optional(),
 });

@@ -212,6 +212,8 @@ export const VERSION_GATES = {
   storedFloatingIp: { manager: 8 },
   /** The range and the action of an image watch. An older leader would deploy an image that it should only report. */
   imageRanges: { manager: 8 },
+  /** Secrets from SOPS and Vault. An older leader would deploy the encrypted files. */
+  secretSources: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

@@ -69,6 +69,7 @@ export { certificateStatusOf, usedCertificates } from './certificates/status.ts'
 export { forecastTasks } from './forecast/forecast.ts';
 export {
   canDeferFailover,
+  assertManagersSupport,
   canRedeploy,
   canRecordDeployments,
   canStoreNatAddresses,

@@ -129,6 +129,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'service.jobFailed': ['swarm service restart {self}'],
   'service.runFailed': ['swarm schedule logs --run {run} {self}'],
   'service.runTimedOut': ['swarm schedule logs --run {run} {self}'],
+  'service.vaultFailing': ['swarm vault status'],
   'service.newImage': ['swarm service update --image {image} {service}'],
   'service.runMissed': ['swarm schedule run {self}'],
   'service.runOverdue': ['swarm schedule cancel --run {run} {self}'],

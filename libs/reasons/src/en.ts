@@ -15,6 +15,7 @@ import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
 import { setupEn } from './setup-en.ts';
 import { USAGE_EN } from './usage-en.ts';
+import { vaultEn } from './vault-en.ts';
 import { volumesEn } from './volumes-en.ts';
 
 /**
@@ -37,6 +38,7 @@ export const en = {
     ...replicationEn.problems,
     ...domainsEn.problems,
     ...floatingIpEn.problems,
+    ...vaultEn.problems,
     ...imageWatchEn.problems,
     ...healthEn.problems,
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
@@ -190,6 +192,7 @@ export const en = {
     ...replicationEn.next,
     ...domainsEn.next,
     ...floatingIpEn.next,
+    ...vaultEn.next,
     ...imageWatchEn.next,
     ...healthEn.next,
     'sched.constraint': 'Make a node satisfy the constraint, or change the placement constraints of {self}.',
@@ -433,6 +436,7 @@ export const en = {
     newVersion: 'new version',
     forServices: 'for {what}',
     byWebhook: 'by webhook',
+    fromVault: 'new value from Vault',
     byWatch: 'by image watch',
     pulled: 'pulled again',
     login: 'with registry credentials',

@@ -16,6 +16,7 @@ import { schedulesFr } from './schedules-fr.ts';
 import { setupFr } from './setup-fr.ts';
 import type { Texts } from './texts.ts';
 import { USAGE_FR } from './usage-fr.ts';
+import { vaultFr } from './vault-fr.ts';
 import { volumesFr } from './volumes-fr.ts';
 
 export const fr: Texts = {
@@ -33,6 +34,7 @@ export const fr: Texts = {
     ...replicationFr.problems,
     ...domainsFr.problems,
     ...floatingIpFr.problems,
+    ...vaultFr.problems,
     ...imageWatchFr.problems,
     ...healthFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
@@ -194,6 +196,7 @@ export const fr: Texts = {
     ...replicationFr.next,
     ...domainsFr.next,
     ...floatingIpFr.next,
+    ...vaultFr.next,
     ...imageWatchFr.next,
     ...healthFr.next,
     'sched.constraint':
@@ -447,6 +450,7 @@ export const fr: Texts = {
     newVersion: 'nouvelle version',
     forServices: 'pour {what}',
     byWebhook: 'par webhook',
+    fromVault: 'nouvelle valeur dans Vault',
     byWatch: 'par la surveillance de l’image',
     pulled: 'nouveau pull',
     login: 'avec des identifiants de registre',

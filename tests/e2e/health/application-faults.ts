@@ -139,6 +139,19 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     },
   },
   {
+    title: 'a secret cannot be read from Vault',
+    check: 'Vault',
+    controllers: ['VaultSyncController'],
+    code: 'service.vaultFailing',
+    subject: 'vaulted',
+    inject: async (cluster) => {
+      cluster.defer(() => cluster.swarm('secret rm followed'));
+      await cluster.swarm('secret create --label skep.vault=secret/shop#key followed /etc/hostname');
+      await cluster.service('vaulted', '--secret followed');
+      return () => cluster.swarm('service update --secret-rm followed vaulted');
+    },
+  },
+  {
     title: 'a pushed commit does not build',
     check: 'stacks',
     controllers: ['GitSyncController'],

@@ -27,7 +27,7 @@ interface PayloadCalls {
   readonly kind: 'secret' | 'config';
   readonly list: (swarm: SwarmApi, filters: Filters) => Promise<readonly PayloadObject[]>;
   readonly get: (swarm: SwarmApi, ref: string) => Promise<PayloadObject>;
-  readonly create: (swarm: SwarmApi, body: BodyOf<'createSecret'>) => Promise<ResponseOf<'createSecret'>>;
+  readonly create: (swarm: SwarmApi, body: BodyOf<'createConfig'>) => Promise<ResponseOf<'createSecret'>>;
   readonly update: (
     swarm: SwarmApi,
     ref: string,

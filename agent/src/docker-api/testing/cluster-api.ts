@@ -184,7 +184,7 @@ const HANDLERS: { readonly [O in Operation]?: Handler<O> } = {
 };
 
 function payloadCreator(kind: PayloadKind): Handler<'createSecret'> {
-  return (tx, { body: { data, ...spec } }, { cluster }) => ({
+  return (tx, { body: { data = '', ...spec } }, { cluster }) => ({
     item: createPayload(tx, kind, { spec, data: Buffer.from(data, 'base64') }, cluster),
   });
 }

@@ -1,5 +1,13 @@
 import { SwarmError } from '@skep/kernel';
-import { DEFAULT_PROJECT, STACK_LABEL, retainedSpecs, type Service, type ServiceSpec } from '@skep/model';
+import {
+  DEFAULT_PROJECT,
+  STACK_LABEL,
+  VAULT_LABEL,
+  retainedSpecs,
+  type Secret,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
 import {
   KIND_TITLES,
   canSee,
@@ -38,7 +46,8 @@ export function assertChangesInScope(tx: WriteTx, principal: Principal): void {
   }
   const project = principal.project ?? DEFAULT_PROJECT;
   const own = visibleState(tx, { projects: new Set([project]), stack });
-  for (const { kind, base: before, next: after } of tx.changes()) {
+  for (const change of tx.changes()) {
+    const { kind, base: before, next: after } = change;
     for (const object of guardedVersions(kind, before, after)) {
       const ownership = object && ownershipOf(tx, kind, object);
       if (object === undefined || ownership === undefined) {
@@ -54,13 +63,36 @@ export function assertChangesInScope(tx: WriteTx, principal: Principal): void {
         throw stackLimitError(principal, stack, `change ${KIND_TITLES[kind]} ${titleOf(kind, object)}`);
       }
     }
-    if (stack !== undefined && kind === 'service' && after !== undefined) {
-      const added = addedReference(tx, own, before as Service | undefined, (after as Service).spec);
-      if (added !== undefined) {
-        throw stackLimitError(principal, stack, `add ${added} to it`);
-      }
+    const added = stack === undefined ? undefined : addedByChange(tx, own, change);
+    if (added !== undefined) {
+      throw stackLimitError(principal, stack, `add ${added} to it`);
     }
   }
+}
+
+function addedByChange(
+  tx: WriteTx,
+  own: ReadTx,
+  { kind, base, next }: { readonly kind: Kind; readonly base: unknown; readonly next: unknown },
+): string | undefined {
+  if (kind === 'service' && next !== undefined) {
+    return addedReference(tx, own, base as Service | undefined, (next as Service).spec);
+  }
+  const reference = kind === 'secret' ? (next as Secret | undefined)?.spec.labels?.[VAULT_LABEL] : undefined;
+  return reference === undefined ||
+    storedSecrets(tx, own).some(({ spec }) => spec.labels?.[VAULT_LABEL] === reference)
+    ? undefined
+    : `the Vault value ${reference}`;
+}
+
+/** Returns the secrets that a caller had before the transaction. */
+function storedSecrets(tx: WriteTx, own: ReadTx): Secret[] {
+  const changes = [...tx.changes()].filter(({ kind }) => kind === 'secret');
+  const changed = new Set(changes.map(({ next }) => next?.id));
+  return [
+    ...own.list('secret').filter(({ id }) => !changed.has(id)),
+    ...changes.flatMap(({ base }) => (base as Secret | undefined) ?? []),
+  ];
 }
 
 function stackLimitError({ name }: Principal, stack: string | undefined, what: string): SwarmError {

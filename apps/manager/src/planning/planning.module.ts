@@ -11,6 +11,7 @@ import {
   type StackAuthorizer,
   type StackPorts,
 } from '@skep/controlplane/stacks';
+import { VaultReader, sendJson } from '@skep/controlplane/vault';
 import { Mutex } from '@skep/io/concurrency';
 import type { WatchOptions } from '@skep/store';
 
@@ -31,7 +32,7 @@ import { ImageProvenance } from './image-provenance.ts';
 import { RegistryQueries } from './registry-queries.ts';
 
 type Ports = StackPorts<Caller>;
-type Dependencies = [ControlPlane, Duties, ComposeReader, HistoryReader, ImagePins, Writer];
+type Dependencies = [ControlPlane, Duties, ComposeReader, HistoryReader, ImagePins, Writer, VaultReader];
 
 const PORTS = Symbol('StackPorts');
 
@@ -51,11 +52,13 @@ const authorizer: StackAuthorizer<Caller> = {
   maskFor: (tx, { principal }) => (isMaskedFor(tx, principal.role) ? withCurrentValues : undefined),
 };
 
-function stackPorts(...[controlPlane, { ports }, compose, history, images, writer]: Dependencies): Ports {
+function stackPorts(
+  ...[controlPlane, { ports }, compose, history, images, writer, vault]: Dependencies
+): Ports {
   const appliedRev = (): number => controlPlane.appliedRev();
   const waiting = new Mutex();
   const yieldToEventLoop = (): Promise<void> => waiting.run(() => setImmediate());
-  return { ...ports, appliedRev, yieldToEventLoop, compose, history, images, writer, authorizer };
+  return { ...ports, appliedRev, yieldToEventLoop, compose, history, images, writer, vault, authorizer };
 }
 
 /** An automatic rollback restores a revision that was authorized at its deploy, as that of a single service does. */
@@ -77,14 +80,27 @@ function systemCaller({ hostname, newId }: Duties['ports']): Caller {
     ImageProvenance,
     RegistryQueries,
     {
+      provide: VaultReader,
+      inject: [Duties],
+      useFactory: ({ ports }: Duties) => new VaultReader({ ...ports, send: sendJson }),
+    },
+    {
       provide: PORTS,
-      inject: [UNFILTERED_CONTROL_PLANE, Duties, ComposeReader, HistoryReader, ImagePins, Writer],
+      inject: [
+        UNFILTERED_CONTROL_PLANE,
+        Duties,
+        ComposeReader,
+        HistoryReader,
+        ImagePins,
+        Writer,
+        VaultReader,
+      ],
       useFactory: stackPorts,
     },
     { provide: StackDeployer, inject: [PORTS], useFactory: (ports: Ports) => new StackDeployer(ports) },
     { provide: ServicePlanner, inject: [PORTS], useFactory: (ports: Ports) => new ServicePlanner(ports) },
   ],
-  exports: [ImagePins, ImageProvenance, RegistryQueries, ServicePlanner, StackDeployer],
+  exports: [ImagePins, ImageProvenance, RegistryQueries, ServicePlanner, StackDeployer, VaultReader],
 })
 export class PlanningModule {
   constructor(

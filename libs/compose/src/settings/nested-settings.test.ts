@@ -161,7 +161,9 @@ test('editors get the keys, values and corrections of both forms', () => {
   expect(keyAt([...nested, 'domain-api'])).toMatchObject({ name: 'skep.domain' });
   expect(keyAt([...nested, 'mesh', '80'])).toMatchObject({ name: 'skep.mesh.PORT' });
   expect(keyAt([...labels, 'skep.domain-api.port'])).toMatchObject({ name: 'skep.domain.port' });
-  expect(completionsAt([...nested, 'image']).keys).toMatchObject([{ key: 'watch', holds: 'value' }]);
+  expect(completionsAt([...nested, 'image']).keys).toMatchObject(
+    ['watch', 'range', 'action'].map((key) => ({ key, holds: 'value' })),
+  );
   expect(completionsAt([...nested, 'mesh']).keys).toEqual([]);
   expect(completionsAt([...nested, 'mesh', '80']).words).toEqual(['even', 'local']);
   expect(completionsAt([...labels, 'skep.mesh.80']).words).toEqual(['even', 'local']);

@@ -18,14 +18,17 @@ export function toContainer(key: string, service: ComposeService, context: Stack
   const path: DocumentPath = ['services', key];
   const { mounts, imageMounts, bundled } = toMounts(service, path, context);
   const { privileges, confinement } = toSecurity(service, path, context);
+  const labels = toLabels(service, path, context);
+  const { env, secrets: variables } = toEnvironment(service, path, context);
+  const { secrets = [], configs } = payloadReferences(service, path, context, bundled);
   return defined({
     image: runImageOf(key, service, context),
-    labels: { ...toLabels(service, path, context), [STACK_LABEL]: context.stackName },
+    labels: { ...labels, [STACK_LABEL]: context.stackName },
     command: service.entrypoint,
     args: service.command,
     hostname: service.hostname,
     domainname: service.domainname,
-    env: toEnvironment(service, path, context),
+    env,
     dir: service.working_dir,
     user: service.user,
     groups: service.group_add,
@@ -42,7 +45,8 @@ export function toContainer(key: string, service: ComposeService, context: Stack
       (service.dns ?? service.dns_search ?? service.dns_opt)
         ? defined({ nameservers: service.dns, search: service.dns_search, options: service.dns_opt })
         : undefined,
-    ...payloadReferences(service, path, context, bundled),
+    secrets: secrets.length + variables.length === 0 ? undefined : [...secrets, ...variables],
+    configs,
     init: service.init,
     sysctls: service.sysctls === undefined ? undefined : toRecord(service.sysctls),
     capabilityAdd: service.cap_add,

@@ -1,4 +1,5 @@
-import { expandTemplate, type TemplateContext } from '@skep/model';
+import { expandTemplate, type SecretReference, type TemplateContext } from '@skep/model';
+import { secretVariableOf } from '@skep/model/secret-variables';
 
 import type { DocumentPath, Finding } from '../diagnostics/diagnostics.ts';
 import { readEnvFile } from '../files/env-files.ts';
@@ -6,6 +7,7 @@ import { UNCHANGED } from '../files/stored-text.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import type { EnvironmentValues } from '../shape/environment.ts';
 import { toRecord } from '../shape/scalars.ts';
+import type { PayloadSpec } from './payload-spec.ts';
 import { notSent } from './payloads.ts';
 import type { StackContext } from './stack-context.ts';
 
@@ -39,17 +41,28 @@ function withLiteralBraces(name: string, value: string, onError: (message: strin
 
 type EnvFileReference = NonNullable<ComposeService['env_file']>[number];
 
-/** Returns the environment of a service. `environment` overrides `env_file`. */
+interface Environment {
+  readonly env: string[] | undefined;
+  /** The variables of encrypted env files. */
+  readonly secrets: readonly SecretReference[];
+}
+
+/** Returns the environment of a service. `environment` and secrets with the target `env:NAME` override `env_file`. */
 export function toEnvironment(
   service: ComposeService,
   path: DocumentPath,
   context: StackContext,
-): string[] | undefined {
-  const merged = new Map<string, string>();
+): Environment {
+  const merged = new Map<string, string | PayloadSpec>();
   const inline = valuesOf(service.environment, [...path, 'environment'], context);
-  const fallback = (name: string): string | undefined => inline.get(name) ?? merged.get(name);
+  const fallback = (name: string): string | undefined => {
+    const value = inline.get(name) ?? merged.get(name);
+    return typeof value === 'string' ? value : undefined;
+  };
   for (const [index, file] of (service.env_file ?? []).entries()) {
-    for (const [name, value] of readFile({ ...file, fallback }, [...path, 'env_file', index], context)) {
+    const at = [...path, 'env_file', index];
+    for (const [name, value] of readEncrypted(file, at, context) ??
+      readFile({ ...file, fallback }, at, context)) {
       merged.set(name, value);
     }
   }
@@ -61,13 +74,39 @@ export function toEnvironment(
       merged.set(name, value);
     }
   }
-  const lines = [...merged].map(([name, value]) => {
+  const lines = [...merged].flatMap(([name, value]) => {
     const place = service.environment?.get(name)?.place;
     const at =
       place === undefined ? { path: [...path, 'env_file'] } : { path: [...path, 'environment'], place };
-    return `${name}=${withLiteralBraces(name, value, (message) => context.report({ severity: 'error', ...at, message }))}`;
+    return typeof value === 'string'
+      ? `${name}=${withLiteralBraces(name, value, (message) => context.report({ severity: 'error', ...at, message }))}`
+      : [];
   });
-  return lines.length === 0 ? undefined : lines;
+  const explicit = new Set(
+    service.secrets?.map((item) =>
+      typeof item === 'string' ? undefined : secretVariableOf(item.target ?? ''),
+    ),
+  );
+  const secrets = [...merged].flatMap(([name, value]) =>
+    typeof value === 'string' || explicit.has(name) ? [] : context.encrypted.use(name, value),
+  );
+  return { env: lines.length === 0 ? undefined : lines, secrets };
+}
+
+/** Returns undefined unless SOPS has encrypted the env file. */
+function readEncrypted(
+  { path: name = '', format }: EnvFileReference,
+  path: DocumentPath,
+  { files, encrypted, report }: StackContext,
+): Iterable<[string, PayloadSpec]> | undefined {
+  const bytes = files.read(name);
+  const file = bytes && encrypted.parse(name, bytes);
+  const variables = typeof file === 'object' ? encrypted.variablesOf(file, format === 'raw') : file;
+  if (typeof variables === 'string') {
+    report({ severity: 'error', path, message: variables });
+    return [];
+  }
+  return variables;
 }
 
 /** Resolves an `environment` section. A name without a value takes it from the deploy environment. */

@@ -1,11 +1,13 @@
 import { defined, errorMessage } from '@skep/kernel';
 import {
   STACK_LABEL,
+  VAULT_LABEL,
   payloadTemplate,
   type ConfigReference,
   type FileTarget,
   type SecretReference,
 } from '@skep/model';
+import { readSetting } from '@skep/model/settings';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import { pathFrom } from '../files/stack-files.ts';
@@ -69,9 +71,13 @@ function references(
   });
 }
 
-/** Returns the secrets or configs of a stack: the declared ones, then the bundled files. */
+/** Returns the secrets or configs of a stack: the declared ones, the bundled files, then the encrypted variables. */
 export function toPayloads(kind: 'secrets' | 'configs', context: StackContext): PayloadSpec[] {
-  return [...declaredPayloads(kind, context), ...context.bundled.of(kind)];
+  return [
+    ...declaredPayloads(kind, context),
+    ...context.bundled.of(kind),
+    ...(kind === 'secrets' ? context.encrypted.secrets : []),
+  ];
 }
 
 function declaredPayloads(kind: 'secrets' | 'configs', context: StackContext): PayloadSpec[] {
@@ -85,11 +91,13 @@ function declaredPayloads(kind: 'secrets' | 'configs', context: StackContext): P
       return { name, labels: {} };
     }
     const labels = { ...toRecord(declared.labels), [STACK_LABEL]: context.stackName };
-    const found = findPayloadData(declared, context);
     const base = defined<PayloadSpec>({ name, labels, templating: declared.template_driver });
+    if (kind === 'secrets' && VAULT_LABEL in labels) {
+      return fromVault(base, { kind, key, declared }, context);
+    }
+    const found = findPayloadData(declared, context);
     if (found instanceof Uint8Array) {
-      checkTemplate(found, { kind, key, declared }, context);
-      return { ...base, data: found };
+      return withData({ ...base, data: found }, { kind, key, declared }, context);
     }
     const isKept = context.kept === undefined ? found.isUnchanged : context.kept.has(name) && found.isMissing;
     if (isKept) {
@@ -114,6 +122,50 @@ interface Declared {
   readonly kind: 'secrets' | 'configs';
   readonly key: string;
   readonly declared: ComposePayload;
+}
+
+function fromVault(
+  secret: PayloadSpec,
+  { kind, key, declared }: Declared,
+  { report }: StackContext,
+): PayloadSpec {
+  const reference = readSetting(secret.labels, VAULT_LABEL);
+  // An exported file has the placeholder as the content of every secret.
+  const { file, environment, content = UNCHANGED, template_driver: driver } = declared;
+  if ((file ?? environment ?? driver) !== undefined || content.trim() !== UNCHANGED) {
+    const message =
+      'a secret from Vault cannot have file, content, environment or template_driver; remove that key';
+    report({ severity: 'error', path: [kind, key], message });
+  }
+  if (!reference.ok) {
+    report({ severity: 'error', path: [kind, key, 'labels'], message: reference.error.message });
+  }
+  return reference.ok && reference.value !== undefined
+    ? { ...secret, source: { type: 'vault', ...reference.value } }
+    : secret;
+}
+
+/** Marks a secret file that SOPS has encrypted. Users can read a config, so it is never decrypted. */
+function withData(
+  payload: PayloadSpec & { readonly data: Uint8Array },
+  at: Declared,
+  context: StackContext,
+): PayloadSpec {
+  const { kind, key, declared } = at;
+  const file = declared.file === undefined ? undefined : context.encrypted.parse(declared.file, payload.data);
+  if (typeof file === 'object' && kind === 'secrets') {
+    return { ...payload, source: { type: 'sops', file } };
+  }
+  if (file !== undefined) {
+    const problem =
+      typeof file === 'string'
+        ? file
+        : `${file.path} is encrypted with SOPS, but a config is not decrypted; make it a secret`;
+    const message = `${problem}; until then, the container gets the encrypted file`;
+    context.report({ severity: 'warning', path: [kind, key, 'file'], isDangerous: true, message });
+  }
+  checkTemplate(payload.data, at, context);
+  return payload;
 }
 
 /** Rejects a template that does not compile. */

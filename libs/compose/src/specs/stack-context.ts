@@ -5,6 +5,7 @@ import type { ComposeFile } from '../shape/compose-file.ts';
 import type { BundledFiles } from './bundled-files.ts';
 import type { DataDirectories } from './data-directories.ts';
 import type { DirectoryLocations } from './directory-locations.ts';
+import type { EncryptedFiles } from './encrypted-files.ts';
 import type { Relations } from './relations.ts';
 
 /** The state that is shared while a Compose file is converted to specs. */
@@ -20,6 +21,7 @@ export interface StackContext {
   readonly files: StackFiles;
   readonly builtImages: BuiltImages;
   readonly bundled: BundledFiles;
+  readonly encrypted: EncryptedFiles;
   readonly data: DataDirectories;
   readonly locations: DirectoryLocations;
   /** See StackInput. */

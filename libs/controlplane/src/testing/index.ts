@@ -6,3 +6,5 @@ export { ArchiveFixture, backupOf } from '../features/backups/archive/testing/ar
 export { entryOf, treeOf } from '../features/backups/archive/testing/fake-node.ts';
 export { encryptBackup } from '../features/backups/format/backup-file.ts';
 export { MockProvider } from './mock-provider.ts';
+export { DevVault } from './dev-vault.ts';
+export { fetchProgram } from './test-programs.ts';

@@ -1,4 +1,4 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { onTestFinished } from 'vitest';
 
 import type { BackupBucket } from '@skep/model';
 
-const FETCH_PROGRAM = join(import.meta.dirname, '../../../../tools/fetch-program.ts');
+import { fetchProgram } from './test-programs.ts';
 
 /**
  * Runs `rclone serve s3` with a new port and new credentials, until the test ends. The bucket is `backups` in `directory`.
@@ -22,7 +22,7 @@ export async function serveS3(
   }: { readonly address?: string; readonly prefix?: readonly string[] } = {},
 ): Promise<{ readonly bucket: BackupBucket; readonly stop: () => Promise<void> }> {
   mkdirSync(join(directory, 'backups'), { recursive: true });
-  const rclone = execFileSync(process.execPath, [FETCH_PROGRAM, 'rclone'], { encoding: 'utf8' }).trim();
+  const rclone = fetchProgram('rclone');
   const [accessKeyId, secretAccessKey] = [randomUUID(), randomUUID()];
   const [program, ...args] = [...prefix, rclone, 'serve', 's3', directory, '--config=/dev/null'];
   const flags = [`--addr=${address}:0`, `--auth-key=${accessKeyId},${secretAccessKey}`];

@@ -22,6 +22,7 @@ import { checkSso } from './sso.ts';
 import { checkStacks } from './stacks.ts';
 import { checkSubnets } from './subnets.ts';
 import { checkUsage } from './usage.ts';
+import { checkVault } from './vault.ts';
 import { checkVolumes } from './volumes.ts';
 
 /** All checks of a cluster, in the order in which they are shown. The names are part of the API. */
@@ -34,6 +35,7 @@ export const CHECKS = {
   autoscaling: checkAutoscaling,
   quotas: checkQuotas,
   images: checkImageWatches,
+  Vault: checkVault,
   stacks: checkStacks,
   domains: checkDomains,
   'floating IP': checkFloatingIp,

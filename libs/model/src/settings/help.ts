@@ -79,6 +79,7 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.network.node-ports': 'ports des nœuds que les tâches peuvent joindre malgré leur isolation',
   'skep.builder': 'ne construire les images que sur les nœuds portant ce label',
   'skep.git-hosts': 'serveurs Git autorisés à recevoir le secret',
+  'skep.vault': 'chemin et clé dans Vault ou OpenBao d’où le secret tire sa valeur',
 } satisfies Record<SettingLabel, string>;
 
 const NOTES = {

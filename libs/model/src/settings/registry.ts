@@ -21,6 +21,7 @@ import {
   standbys,
   timeZone,
   valueType,
+  vaultReference,
   volumeSize,
 } from './value-types.ts';
 
@@ -237,6 +238,11 @@ export const SETTINGS = {
     type: commaList('host names'),
     on: ['secret'],
     help: 'Git servers that may receive the secret',
+  },
+  'skep.vault': {
+    type: vaultReference,
+    on: ['secret'],
+    help: 'path and key in Vault or OpenBao from which the secret takes its value',
   },
 } as const satisfies Record<string, Setting>;
 

@@ -125,6 +125,14 @@ export const timeZone = valueType('text', 'a time zone such as Europe/Paris or U
   /^[A-Za-z]/.test(text) && isTimeZone(text) ? text : undefined,
 );
 
+export const vaultReference = valueType('text', 'a path and a key such as secret/shop#password', (text) => {
+  const [, path, key = ''] = /^([^#\p{Cc}]{3,512})#([^\p{Cc}]{1,256})$/u.exec(text.trim()) ?? [];
+  const segments = path?.split('/') ?? [];
+  return path === undefined || segments.length < 2 || segments.some((segment) => /^\.{0,2}$/.test(segment))
+    ? undefined
+    : { path, key };
+});
+
 /** Values that are separated by commas or white space. */
 export function listOf<T>(
   expected: string,

@@ -2,12 +2,14 @@ import { SwarmError, isDeepEqual } from '@skep/kernel';
 import {
   CONFIG_BYTES_MAX,
   SECRET_BYTES_MAX,
+  VAULT_LABEL,
   payloadTemplate,
   type Config,
   type ConfigSpec,
   type Secret,
   type SecretSpec,
 } from '@skep/model';
+import { readSetting } from '@skep/model/settings';
 import { servicesReferencing, type WriteTx } from '@skep/store';
 
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';
@@ -35,10 +37,19 @@ export function createPayload(
     throw invalidField('data', `${kind} data must be larger than 0 and less than ${String(limit)} bytes`);
   }
   assertStackInProject(tx, spec);
+  assertVaultLabel(kind, spec);
   if (spec.templating !== undefined) {
     payloadTemplate(data, `${kind} ${spec.name}`);
   }
   return tx.create(kind, { id: env.newId(), spec, data: new Uint8Array(data) });
+}
+
+/** With an invalid label, a secret would keep its first value without an error. */
+function assertVaultLabel(kind: PayloadKind, { labels }: SecretSpec): void {
+  const reference = readSetting(labels, VAULT_LABEL);
+  if (kind === 'secret' && !reference.ok) {
+    throw invalidField(`labels.${VAULT_LABEL}`, reference.error.message);
+  }
 }
 
 export interface UpdatePayloadInput {
@@ -59,6 +70,7 @@ export function updatePayload(tx: WriteTx, kind: PayloadKind, input: UpdatePaylo
     throw new SwarmError('invalid_argument', 'only updates to Labels are allowed');
   }
   assertStackInProject(tx, input.spec);
+  assertVaultLabel(kind, input.spec);
   return tx.update(kind, { ...stored, spec: input.spec });
 }
 

@@ -71,7 +71,9 @@ export function createProject(tx: WriteTx, input: Pick<Project, 'name' | 'descri
   const removed = tx.get('project', name);
   if (removed !== undefined) {
     const { id, version, createdAtMs, updatedAtMs } = removed;
-    return tx.update('project', { id, version, createdAtMs, updatedAtMs, ...input });
+    // The new members must not be able to decrypt the files of the removed project.
+    const sopsKeys = [{ salt: String(version), createdAtMs: tx.nowMs }];
+    return tx.update('project', { id, version, createdAtMs, updatedAtMs, sopsKeys, ...input });
   }
   if (tx.count('project') >= PROJECTS_MAX) {
     throw new SwarmError(

@@ -1,5 +1,5 @@
 import { SwarmError, isDeepEqual } from '@skep/kernel';
-import type { Config, Secret, Service, ServiceSpec } from '@skep/model';
+import { VAULT_LABEL, type Config, type Secret, type Service, type ServiceSpec } from '@skep/model';
 import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { ControlEnv } from './env.ts';
@@ -16,6 +16,8 @@ export interface RotatePayloadInput {
   readonly data?: Uint8Array;
   /** IDs or names of the services to update. Other services keep their version. */
   readonly services: readonly string[];
+  /** Only such a value may replace that of a secret which follows Vault. */
+  readonly isFromVault?: boolean;
 }
 
 export interface RotatedPayload {
@@ -45,11 +47,17 @@ export function rotatePayload(
     );
   }
   const { data } = input;
+  const reference = kind === 'secret' ? current.spec.labels?.[VAULT_LABEL] : undefined;
+  if (data !== undefined && reference !== undefined && input.isFromVault !== true) {
+    throw new SwarmError(
+      'failed_precondition',
+      `secret ${current.spec.name} follows ${reference} in Vault; change the value there, or remove its label ${VAULT_LABEL}`,
+    );
+  }
   const payload = data === undefined ? current : addVersion(tx, kind, { current, data, env });
-  const versions = versionIds(tx, kind, payload);
   const services = input.services.map((ref) => {
     const before = resolveService(tx, ref);
-    const spec = withVersion(before.spec, kind, { versions, id: payload.id });
+    const spec = withNewestVersion(tx, before.spec, kind, payload);
     if (spec === undefined) {
       throw new SwarmError(
         'invalid_argument',
@@ -102,12 +110,15 @@ function versionIds(tx: ReadTx, kind: PayloadKind, { spec }: Secret | Config): R
   );
 }
 
-/** Points a spec's references at version `id`. Returns undefined if the spec uses none of `versions`. */
-function withVersion(
+/** Points a spec's references at `newest`. Returns undefined if the spec uses none of its versions. */
+export function withNewestVersion(
+  tx: ReadTx,
   spec: ServiceSpec,
   kind: PayloadKind,
-  { versions, id }: { readonly versions: ReadonlySet<string>; readonly id: string },
+  newest: Secret | Config,
 ): ServiceSpec | undefined {
+  const { id } = newest;
+  const versions = versionIds(tx, kind, newest);
   const { container } = spec.task;
   const { secrets = [], configs = [] } = container;
   const hasOne =

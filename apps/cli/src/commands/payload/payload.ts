@@ -1,5 +1,6 @@
 import type { BodyOf } from '@skep/contract';
 import { defined, SwarmError } from '@skep/kernel';
+import { VAULT_LABEL } from '@skep/model';
 
 import { ago, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
@@ -14,6 +15,7 @@ const CREATE_EXAMPLES = {
   secret: [
     'swarm secret create db_password password.txt',
     'printf %s "$PASSWORD" | swarm secret create db_password -',
+    'swarm secret create --vault secret/shop#password db_password',
   ],
   config: ['swarm config create nginx_conf nginx.conf'],
 };
@@ -28,27 +30,7 @@ interface PayloadItem {
 /** Registers `swarm secret` or `swarm config`, which share their subcommands. */
 export function registerPayload(program: Command, kind: 'secret' | 'config'): void {
   const group = program.command(kind).description(`manage ${kind}s`);
-  group
-    .command('create <name> [file]')
-    .description(`create a ${kind} from a file, or from stdin if the file is - or omitted`)
-    .examples(...CREATE_EXAMPLES[kind])
-    .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
-    .option('--template-driver <golang|none>', 'render the content as a Go template for each task')
-    .handle<{ label?: string[]; templateDriver?: 'golang' | 'none' }>(
-      async ({ connection, options, args }) => {
-        const [name = '', file = '-'] = args;
-        const body = defined<BodyOf<'createConfig'>>({
-          name,
-          data: readBytes(file).toString('base64'),
-          labels: options.label && parseLabels(options.label, kind),
-          templating: options.templateDriver === 'golang' ? 'golang' : undefined,
-        });
-        const { item } = await connection.client.call(kind === 'secret' ? 'createSecret' : 'createConfig', {
-          body,
-        });
-        print(item.id);
-      },
-    );
+  registerCreate(group, kind);
   group
     .command('ls')
     .description(`list ${kind}s`)
@@ -81,6 +63,41 @@ export function registerPayload(program: Command, kind: 'secret' | 'config'): vo
   if (kind === 'secret') {
     registerCompare(group);
   }
+}
+
+function registerCreate(group: Command, kind: 'secret' | 'config'): void {
+  const command = group
+    .command('create <name> [file]')
+    .description(`create a ${kind} from a file, or from stdin if the file is - or omitted`)
+    .examples(...CREATE_EXAMPLES[kind])
+    .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
+    .option('--template-driver <golang|none>', 'render the content as a Go template for each task');
+  if (kind === 'secret') {
+    command.option('--vault <path#key>', 'take the value from Vault or OpenBao, and follow its changes');
+  }
+  command.handle<{ label?: string[]; templateDriver?: 'golang' | 'none'; vault?: string }>(
+    async ({
+      connection: { client },
+      options: { label, templateDriver, vault },
+      args: [name = '', file],
+    }) => {
+      const labels = label && parseLabels(label, kind);
+      const spec = defined<Omit<BodyOf<'createConfig'>, 'data'>>({
+        name,
+        labels,
+        templating: templateDriver === 'golang' ? 'golang' : undefined,
+      });
+      if (vault !== undefined && file !== undefined) {
+        throw new SwarmError('invalid_argument', '--vault conflicts with a file; omit one of the two');
+      }
+      const { item } = await (vault === undefined
+        ? client.call(kind === 'secret' ? 'createSecret' : 'createConfig', {
+            body: { ...spec, data: readBytes(file ?? '-').toString('base64') },
+          })
+        : client.call('createSecret', { body: { ...spec, labels: { ...labels, [VAULT_LABEL]: vault } } }));
+      print(item.id);
+    },
+  );
 }
 
 function registerInspectAndRm(group: Command, kind: 'secret' | 'config'): void {

@@ -4,7 +4,10 @@ import type { ConfigDataView, RequestOf, ResponseOf, SecretView } from '@skep/co
 import type { ControlPlane } from '@skep/controlplane';
 import { changeEvent, coded, recordRevision } from '@skep/controlplane/audit';
 import { recordServiceDeployment } from '@skep/controlplane/deployments';
-import { defined } from '@skep/kernel';
+import { VaultReader, vaultValueOf } from '@skep/controlplane/vault';
+import { SwarmError, defined, errorMessage, unwrap } from '@skep/kernel';
+import { DEFAULT_PROJECT, VAULT_LABEL, type Labels } from '@skep/model';
+import { readSetting } from '@skep/model/settings';
 import { createPayload, removePayload, updatePayload } from '@skep/orchestrator/control/payload';
 import type { PayloadKind } from '@skep/orchestrator/control/payload-versions';
 import { resolvePayload } from '@skep/orchestrator/control/resolve';
@@ -39,6 +42,7 @@ export class PayloadsService {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(Ids) private readonly ids: Ids,
+    @Inject(VaultReader) private readonly vault: VaultReader,
   ) {}
 
   list(kind: PayloadKind, query: RequestOf<'listSecrets'>['query']): ResponseOf<'listSecrets'> {
@@ -66,12 +70,31 @@ export class PayloadsService {
     { data, ...spec }: RequestOf<'createSecret'>['body'],
     caller: Caller,
   ): Promise<ResponseOf<'createSecret'>> {
+    const bytes = decode(data) ?? (await this.#readVault(spec.labels, caller));
     const { value, rev } = await this.writer.write(
       caller,
       { action: AUDIT_ACTIONS[kind].create, target: specTarget(kind) },
-      (tx) => createPayload(tx, kind, { spec, data: Buffer.from(data, 'base64') }, this.ids),
+      (tx) => createPayload(tx, kind, { spec, data: bytes }, this.ids),
     );
     return { rev, item: this.get(kind, value.id) };
+  }
+
+  async #readVault(labels: Labels | undefined, { principal }: Caller): Promise<Uint8Array> {
+    const reference = unwrap(readSetting(labels, VAULT_LABEL));
+    if (reference === undefined) {
+      const message = `is required, unless the secret has the label ${VAULT_LABEL}`;
+      throw new SwarmError('invalid_argument', `data ${message}`, {
+        fields: [{ path: 'data', code: 'required', message }],
+      });
+    }
+    try {
+      return vaultValueOf(
+        await this.vault.read(principal.project ?? DEFAULT_PROJECT, reference.path),
+        reference,
+      );
+    } catch (cause) {
+      throw new SwarmError('failed_precondition', errorMessage(cause), { cause });
+    }
   }
 
   async patch(

@@ -6,7 +6,6 @@ import { json } from 'node:stream/consumers';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { decryptCredentials, encryptCredentials } from '../../features/notifications/channel-credentials.ts';
 import {
   createCsr,
   createRootCa,
@@ -16,6 +15,7 @@ import {
 } from '../ca/authority.ts';
 import { consoleProxyKeyOf, historyKeyOf } from '../ca/derived-keys.ts';
 import { createKey } from '../ca/keys.ts';
+import { decryptCredentials, encryptCredentials } from '../credentials/channel-credentials.ts';
 import { prepareRoot, type RootRequest } from './prepare-root.ts';
 import { caRotationEnv } from './rotation-env.ts';
 

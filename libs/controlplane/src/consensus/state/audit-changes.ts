@@ -26,7 +26,7 @@ const RECORDED: Partial<Record<Kind, string>> = {
   user: 'name role locale groups sso.issuer sso.subject sso.email sso.domain sso.suspension',
   apiToken: 'name role ownerId',
   login: 'registry repositories serviceId credentials.username',
-  project: 'description bindings shares quota',
+  project: 'description bindings shares quota vault.address vault.namespace vault.appRole.mount',
   volume: 'nodeId',
   certificate: 'source bundle.hosts bundle.issuer bundle.notAfterMs',
 };

@@ -1,7 +1,7 @@
 import type { AuditView } from '@skep/contract';
 import type { AuditDestination, Cluster } from '@skep/model';
 
-import { decryptCredentials } from '../notifications/channel-credentials.ts';
+import { decryptCredentials } from '../../cluster/credentials/channel-credentials.ts';
 import { DEFAULT_EGRESS } from '../notifications/senders/egress-policy.ts';
 import { callUrl, signatureOf } from '../notifications/senders/send-webhook.ts';
 import { sendSyslog, syslogMessage } from './syslog.ts';

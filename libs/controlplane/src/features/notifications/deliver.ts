@@ -3,8 +3,11 @@ import type { NotificationChannel, QueuedMessage } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import type { ReadTx } from '@skep/store';
 
+import {
+  decryptCredentials,
+  type ChannelCredentials,
+} from '../../cluster/credentials/channel-credentials.ts';
 import type { CredentialUse } from '../../cluster/credentials/credential-audit.ts';
-import { decryptCredentials, type ChannelCredentials } from './channel-credentials.ts';
 import type { Message } from './message.ts';
 
 export interface DeliveryPorts {

@@ -2,13 +2,13 @@ import { SwarmError, backoffMs, errorMessage, isDeepEqual } from '@skep/kernel';
 import type { Heartbeat, HeartbeatStatus } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 
+import { decryptCredentials } from '../../cluster/credentials/channel-credentials.ts';
 import {
   ControllerLoop,
   type Controller,
   type ControllerPorts,
   type Term,
 } from '../../consensus/leadership/controller.ts';
-import { decryptCredentials } from './channel-credentials.ts';
 import type { DeliveryPorts } from './deliver.ts';
 
 /** The delay after the first failure. It doubles, up to the interval. */

@@ -1,4 +1,8 @@
-export { decryptCredentials, encryptCredentials, type ChannelCredentials } from './channel-credentials.ts';
+export {
+  decryptCredentials,
+  encryptCredentials,
+  type ChannelCredentials,
+} from '../../cluster/credentials/channel-credentials.ts';
 export type { Message } from './message.ts';
 export { notificationDuties, type NotificationLoop } from './notification-controller.ts';
 export { DEFAULT_EGRESS, type EgressPolicy } from './senders/egress-policy.ts';

@@ -5,7 +5,7 @@ import type { Cluster } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 import { expect, test, vi } from 'vitest';
 
-import { encryptCredentials } from './channel-credentials.ts';
+import { encryptCredentials } from '../../cluster/credentials/channel-credentials.ts';
 import { NotificationController, type NotificationPorts } from './notification-controller.ts';
 import type { VolumeEvent, VolumeEvents } from './volume-events.ts';
 

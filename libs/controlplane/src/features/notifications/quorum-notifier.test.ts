@@ -8,7 +8,7 @@ import { MANAGER_LEVEL, type Silence } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
-import { encryptCredentials } from './channel-credentials.ts';
+import { encryptCredentials } from '../../cluster/credentials/channel-credentials.ts';
 import type { Message } from './message.ts';
 import { OutageFile } from './outage-file.ts';
 import { quorumNotifier } from './quorum-notifier.ts';

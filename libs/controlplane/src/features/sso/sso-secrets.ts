@@ -1,7 +1,7 @@
 import { SwarmError, type RandomBytes } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
 
-import { decryptCredentials, encryptCredentials } from '../notifications/channel-credentials.ts';
+import { decryptCredentials, encryptCredentials } from '../../cluster/credentials/channel-credentials.ts';
 
 /** The purpose is encrypted with the value, so that one kind of ciphertext cannot be used as another. */
 type Purpose = 'client secret' | 'refresh token' | 'sign-in request';

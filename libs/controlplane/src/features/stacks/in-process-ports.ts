@@ -22,6 +22,7 @@ export function inProcessStackPorts(
       export: (stack) => Promise.resolve(exportStack(stack)),
     },
     history: { stackSource: unused },
+    vault: { read: unused },
     authorizer: {
       assertMayDeploy: () => undefined,
       assertHostPermissions: () => undefined,

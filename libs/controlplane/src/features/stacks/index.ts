@@ -24,3 +24,4 @@ export { StackMoveController, checkMove } from './move-controller.ts';
 export { StackRestoreController } from './restore-controller.ts';
 export { routeWarnings } from './route-warnings.ts';
 export { settingWarnings } from './setting-warnings.ts';
+export { sopsSeedsOf, toSopsIdentity } from './sops.ts';

@@ -10,7 +10,8 @@ import { hasProjects, projectOf, type ReadTx } from '@skep/store';
 type Payload = StackSpecs['secrets'][number];
 
 /** Reports whether the stack manages a secret or config, which is false for an external one. */
-export const isManaged = ({ data, isKept }: Payload): boolean => data !== undefined || isKept === true;
+export const isManaged = ({ data, isKept, source }: Payload): boolean =>
+  (data ?? source) !== undefined || isKept === true;
 
 /** Qualifies the images that the stack has built, which have a digest. Without a build, a name can be that of a registry. */
 function withBuiltImages(project: string, { services, builtNames }: StackSpecs): ServiceSpec[] {

@@ -30,12 +30,13 @@ import { composeError } from './parse-compose.ts';
 import { assertPlan, toPlan, toPlanAction, releaseCapacity } from './plan-builder.ts';
 import { assertCurrentRevision, resolveRevisionRequest, servedSpecs } from './rollback-request.ts';
 import { routeWarnings } from './route-warnings.ts';
+import { withSecretValues } from './secret-resolver.ts';
 import { settingWarnings } from './setting-warnings.ts';
 import { StackBatches, fitsInBatches, withinOneEntry } from './stack-batches.ts';
 import { stackBlockers, stackError } from './stack-errors.ts';
 import { isOldVersion, managedPayloads, snapshotOf } from './stack-objects.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
-import { StackSources, type DesiredStack } from './stack-sources.ts';
+import { StackSources, type DesiredStack, type ParsedStack } from './stack-sources.ts';
 import {
   ignoredNetworkWarnings,
   orderWarnings,
@@ -111,9 +112,13 @@ export class StackDeployer<C extends Requester> {
     this.#batches = new StackBatches(ports);
   }
 
+  async #read(name: string, body: PlanBody): Promise<ParsedStack> {
+    return withSecretValues(this.#ports, await this.sources.read(name, body));
+  }
+
   async plan(name: string, body: PlanBody, caller: C): Promise<Plan> {
     const { revision, toRevision } = this.#ports.view((tx) => resolveRevisionRequest(tx, name, body));
-    const { stack, errors, warnings, missing } = await this.sources.read(name, { ...body, revision });
+    const { stack, errors, warnings, missing } = await this.#read(name, { ...body, revision });
     const base = { baseRev: this.#ports.appliedRev(), warnings, missingFiles: missing };
     if (stack === undefined) {
       return toPlan({ ...base, actions: [], blockers: errors });
@@ -173,7 +178,7 @@ export class StackDeployer<C extends Requester> {
       resolveRevisionRequest(tx, name, body),
     );
     const { prune, reset, message = defaults.message } = body;
-    const { stack, errors, warnings } = await this.sources.read(name, { ...body, revision });
+    const { stack, errors, warnings } = await this.#read(name, { ...body, revision });
     if (stack === undefined) {
       throw composeError(errors);
     }

@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import type { ConfigSpec } from '@skep/model';
+import { VAULT_LABEL, type ConfigSpec } from '@skep/model';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import { objectsOfStack, type StackPayload } from '@skep/orchestrator/control/stacks/stack';
 import type { WriteTx } from '@skep/store';
@@ -30,7 +30,8 @@ export function managedPayloads(
     defined({
       spec: defined({ name, labels: { ...labels }, templating }),
       data,
-      from: former?.payloads[`${kind}/${name}`],
+      // Vault may have revoked the value of an earlier revision.
+      from: kind === 'secret' && VAULT_LABEL in labels ? undefined : former?.payloads[`${kind}/${name}`],
     }),
   );
 }

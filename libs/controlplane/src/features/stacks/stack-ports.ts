@@ -5,6 +5,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { Change } from '../../cluster/audit/audit-detail.ts';
 import type { ChangesState, UpdateResult } from '../../consensus/state/state-access.ts';
+import type { VaultPort } from '../vault/vault-reader.ts';
 import type { ComposeReader } from './compose-reader.ts';
 import type { ImageProblems } from './image-warnings.ts';
 import type { ServiceUpdate, VolumeProblems } from './volume-problems.ts';
@@ -63,6 +64,7 @@ export interface StackPorts<C> extends ChangesState {
   yieldToEventLoop(): Promise<void>;
   readonly compose: Pick<ComposeReader, 'read' | 'clean' | 'export'>;
   readonly history: { stackSource(stackId: string, revision: number): Promise<StackSourceView> };
+  readonly vault: Pick<VaultPort, 'read'>;
   readonly authorizer: StackAuthorizer<C>;
   readonly images: ImageResolver<C>;
   /** Commits an authorized and audited change in one Raft entry. */

@@ -7,7 +7,7 @@ import { SwarmError, errorMessage, formatHostPort } from '@skep/kernel';
 import type { MailDestination } from '@skep/model';
 import { createTransport } from 'nodemailer';
 
-import type { ChannelCredentials } from '../channel-credentials.ts';
+import type { ChannelCredentials } from '../../../cluster/credentials/channel-credentials.ts';
 import type { Message } from '../message.ts';
 import { resolveHost, type SendOptions } from './egress-policy.ts';
 import { plainText } from './webhook-bodies.ts';

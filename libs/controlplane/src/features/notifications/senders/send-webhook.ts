@@ -6,7 +6,7 @@ import { sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { WebhookDestination } from '@skep/model';
 
-import type { ChannelCredentials } from '../channel-credentials.ts';
+import type { ChannelCredentials } from '../../../cluster/credentials/channel-credentials.ts';
 import type { Message } from '../message.ts';
 import { assertAllowed, type SendOptions } from './egress-policy.ts';
 import { webhookBody } from './webhook-bodies.ts';

@@ -4,7 +4,7 @@ import { SwarmError, type RandomBytes } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
 import { z } from 'zod';
 
-import { channelKeyOf } from '../../cluster/ca/derived-keys.ts';
+import { channelKeyOf } from '../ca/derived-keys.ts';
 
 /** The secrets of a channel. They are stored encrypted, and the API never returns them. */
 export const ChannelCredentials = z.strictObject({
@@ -14,7 +14,7 @@ export const ChannelCredentials = z.strictObject({
   signWith: z.string().optional(),
   /** The SMTP password. */
   password: z.string().optional(),
-  /** The bearer token of the floating IP's hook. */
+  /** The bearer token of the floating IP's hook, or the credential of a Vault server. */
   token: z.string().optional(),
 });
 export type ChannelCredentials = z.infer<typeof ChannelCredentials>;
