@@ -220,6 +220,8 @@ const folderLayers = {
     'volumes',
     'usage-history',
     'autoscale',
+    'sleep',
+    'canary',
     'rebalance',
     'one-off',
     'builds',

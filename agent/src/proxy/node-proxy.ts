@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { errorMessage, type Timers } from '@skep/kernel';
-import type { LatencyHistogram, RouteMetrics, WireProxy } from '@skep/wire';
+import type { LatencyHistogram, ProxyReport, RouteMetrics, WireProxy } from '@skep/wire';
 
 import { CoalescingRunner } from '../process/coalescing-runner.ts';
 import type { ServiceUser } from '../process/service-user.ts';
@@ -28,6 +28,7 @@ import { revokedAccess } from './plan/project-access.ts';
 import type { Listeners, ProxyAssignment } from './plan/proxy-input.ts';
 import { planProxy, wantsReload, type PlannedProxy, type ProxyPlan } from './plan/proxy-plan.ts';
 import { rotateLog } from './proxy-logs.ts';
+import { ProxyReports } from './proxy-reports.ts';
 
 /** How often to check that HAProxy runs. Every few checks also retry what failed, and clean up. */
 const CHECK_INTERVAL_MS = 1000;
@@ -63,6 +64,7 @@ export class NodeProxy {
   readonly #process: HaproxyProcess;
   readonly #latency: LatencyCollector;
   readonly #lost: LostServers;
+  readonly #reports: ProxyReports;
   readonly #logs: { readonly accessLog: string; readonly errorLog: string };
   readonly #runner = new CoalescingRunner(() => this.#pass(), 'the proxy is shutting down');
   readonly #steering = new PortSteering();
@@ -84,6 +86,7 @@ export class NodeProxy {
     this.#files = new ProxyFiles(runDir);
     this.#api = new RuntimeApi(join(runDir, RUNTIME_SOCKET));
     this.#lost = new LostServers(this.#api, options.timers);
+    this.#reports = new ProxyReports({ ...options, api: this.#api, slots: () => this.#applied?.plan.slots });
     this.#logs = { accessLog: join(logDir, 'access.log'), errorLog: join(logDir, 'proxy.log') };
     this.#process = new HaproxyProcess({ directory: runDir, ...this.#logs }, this.#api);
     this.#latency = new LatencyCollector(this.#api, this.#process.pid !== undefined);
@@ -117,6 +120,7 @@ export class NodeProxy {
       await this.#run();
     }
     await this.#runner.close();
+    this.#reports.follow([]);
     await this.#lost.flush();
     this.#steering.stop();
     this.#cancelCheck?.();
@@ -135,6 +139,11 @@ export class NodeProxy {
   /** Returns the latency of the responses since the last call, by route. */
   takeLatency(): Promise<ReadonlyMap<string, LatencyHistogram>> {
     return this.#latency.take(this.#applied?.plan.slots.byRoute);
+  }
+
+  /** Subscribes to held requests and to the traffic of revisions on trial. Returns the function that unsubscribes. */
+  onReport(callback: (report: ProxyReport) => void): () => void {
+    return this.#reports.listeners.add(callback);
   }
 
   #run(): Promise<void> {
@@ -225,6 +234,7 @@ export class NodeProxy {
     }
     this.#enforced ??= this.#applied?.plan;
     const problem = await this.#apply(assignment, listeners);
+    this.#reports.follow(assignment.owners);
     await this.#endRevokedSessions();
     return problem ?? conflict;
   }
@@ -340,6 +350,7 @@ export class NodeProxy {
   }
 
   async #stop(): Promise<void> {
+    this.#reports.follow([]);
     await this.#process.stop();
     this.#steering.stop();
     this.#files.removeAll();

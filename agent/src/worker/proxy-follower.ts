@@ -1,6 +1,6 @@
 import { resolvesWithin } from '@skep/io/timers';
-import { isTerminalState } from '@skep/model';
-import { ISOLATION_ID, PROXY_ASSIGNMENT_ID, type Assignments } from '@skep/wire';
+import { isTerminalState, sessionSupports } from '@skep/model';
+import { ISOLATION_ID, PROXY_ASSIGNMENT_ID, type Assignments, type ProxyReport } from '@skep/wire';
 import { isLocalAddress } from '../network/kernel/local-address.ts';
 
 import type { ProxyAssignment } from '../proxy/plan/proxy-input.ts';
@@ -19,9 +19,24 @@ export class ProxyFollower {
   readonly #options: Options;
   #assignments: AssignmentState | undefined;
   #applied: Promise<void> | undefined;
+  #unsubscribe: (() => void) | undefined;
 
   constructor(options: Options) {
     this.#options = options;
+  }
+
+  /** Sends the proxy's reports to the leader, until {@link disconnected}. */
+  connected(leaderLevel: number, send: (report: ProxyReport) => void): void {
+    this.disconnected();
+    this.#unsubscribe = this.#options.proxy?.onReport((report) => {
+      if (sessionSupports(leaderLevel, report.t === 'wake' ? 'heldRequests' : 'trials')) {
+        send(report);
+      }
+    });
+  }
+
+  disconnected(): void {
+    this.#unsubscribe?.();
   }
 
   /** Called after `update` was applied to `assignments`. */

@@ -106,8 +106,8 @@ export interface WorkerOptions {
   readonly setClusterLogDriver?: (driver: LogSettings['driver']) => void;
   /** Absent in a simulation. */
   readonly dataPath?: DataPathProbe;
-  /** Absent in a simulation. */
-  readonly proxy?: Pick<NodeProxy, 'follow' | 'remove' | 'metrics' | 'takeLatency'>;
+  /** Absent in most simulations. */
+  readonly proxy?: Pick<NodeProxy, 'follow' | 'remove' | 'metrics' | 'takeLatency' | 'onReport'>;
 }
 
 /** A simulation, which supplies a runtime, has no registry credentials. */

@@ -338,6 +338,7 @@ export class Worker {
         this.#reporter.connected(welcome.level);
         this.#leases.connected(welcome.level ?? 0);
         this.#usage.connected(welcome.level ?? 0);
+        this.#proxy.connected(welcome.level ?? 0, this.#send);
         this.#streams.connected(welcome.level ?? 0);
         this.#options.images?.connected(welcome.level ?? 0);
       },
@@ -346,6 +347,7 @@ export class Worker {
       },
       closed: () => {
         this.#descriptions.disconnected();
+        this.#proxy.disconnected();
         this.#usage.stop();
         this.#options.conditions?.disconnected();
         this.#options.images?.disconnected();

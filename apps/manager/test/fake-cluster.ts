@@ -308,6 +308,10 @@ export class FakeManager implements ControlPlane {
     return [];
   }
 
+  proxies(): ReturnType<ControlPlane['proxies']> {
+    return { lastRequestMs: () => undefined, lastReportMs: () => undefined, onReport: () => () => undefined };
+  }
+
   usage(): UsageView {
     return this.usageView;
   }

@@ -319,6 +319,7 @@ export {
   ServiceMode,
   ServiceSpec,
   TaskSpec,
+  StagedUpdate,
   GoodRevision,
   UpdateConfig,
   UpdateState,
@@ -326,6 +327,7 @@ export {
 } from './service.ts';
 export {
   isRunSkipped,
+  isSuspended,
   mayRunOnce,
   isUpdating,
   isRollbackRollout,

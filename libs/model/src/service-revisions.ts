@@ -95,3 +95,7 @@ export const isRunSkipped = (
 export function blockingPreStart({ preStart }: Pick<Service, 'preStart'>): Service['preStart'] {
   return preStart?.state === 'succeeded' || preStart?.isAbandoned === true ? undefined : preStart;
 }
+
+/** Whether a service gets no tasks, because its stack is stopped or because it sleeps. */
+export const isSuspended = ({ stopped, sleeping }: Pick<Service, 'stopped' | 'sleeping'>): boolean =>
+  stopped !== undefined || sleeping !== undefined;

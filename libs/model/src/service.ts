@@ -177,7 +177,7 @@ export const UpdateStatus = z.strictObject({
   /** Why the update was paused or rolled back. It outlasts the failed task. */
   failure: z
     .strictObject({
-      cause: z.enum(['task', 'deadline', 'preStart']),
+      cause: z.enum(['task', 'deadline', 'preStart', 'canary']),
       message: z.string(),
       taskId: z.string().optional(),
     })
@@ -207,6 +207,29 @@ export type DependencyWait = z.infer<typeof DependencyWait>;
 /** A revision of a service whose tasks have served. */
 export const GoodRevision = z.strictObject({ spec: ServiceSpec, specVersion: z.int().nonnegative() });
 export type GoodRevision = z.infer<typeof GoodRevision>;
+
+/** The progress of a canary or blue-green update. It stays until the tasks outside the live set have ended. */
+export const StagedUpdate = z.strictObject({
+  strategy: z.enum(['canary', 'blue-green']),
+  /** The version of the new revision. The update is over once the service has another one. */
+  specVersion: z.int().nonnegative(),
+  /** The lowest version that is not live yet. It is lower if this update has superseded another. */
+  firstVersion: z.int().nonnegative(),
+  /** Tasks of lower versions have been replaced by a switch. */
+  liveVersion: z.int().nonnegative(),
+  /** The share of the requests that the new revision gets, in percent. 100 means that it is live. */
+  weight: z.int().min(0).max(100),
+  /** The share of the current step. */
+  target: z.int().min(1).max(100),
+  waitsFor: z.enum(['tasks', 'duration', 'traffic', 'promotion', 'cleanup']),
+  /** The start of the current step or wait. */
+  sinceMs: z.int(),
+  /** The user who has approved the switch. */
+  promotedBy: z.string().optional(),
+  /** After the switch: until when the old tasks stay for a rollback. */
+  keepUntilMs: z.int().optional(),
+});
+export type StagedUpdate = z.infer<typeof StagedUpdate>;
 
 /** The digest that the tag of a revision resolved to. It is stored outside the spec, which stays as the client wrote it. */
 const RevisionDigest = z.strictObject({
@@ -243,6 +266,7 @@ export const Service = z.strictObject({
   hasExclusiveSidecar: z.literal(true).optional(),
   handover: DomainHandover.optional(),
   updateStatus: UpdateStatus.optional(),
+  stagedUpdate: StagedUpdate.optional(),
   waitingFor: DependencyWait.optional(),
   /** The latest run of the `pre_start` steps. */
   preStart: PreStartRun.optional(),
@@ -261,7 +285,9 @@ export const Service = z.strictObject({
   schedule: ScheduleState.optional(),
   /** Present while the service's stack is stopped. The service then gets no tasks. */
   stopped: StopRecord.optional(),
-  /** When the stack was last started after a stop. The start order applies again from then. */
+  /** Present while the service has no tasks because it is idle. A request wakes it. */
+  sleeping: z.strictObject({ sinceMs: z.int() }).optional(),
+  /** When the service last started after a stop or a sleep. The start order applies again from then. */
   resumedAtMs: z.int().optional(),
   /** True from the request to remove the service until its last task is gone. */
   pendingDelete: z.boolean().optional(),

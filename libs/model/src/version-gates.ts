@@ -111,6 +111,10 @@ export const VERSION_GATES = {
   floatingIp: { session: 10 },
   /** `VOLUME_SET_REQUESTS`, and the fields of volume sets in reports and transfers. */
   volumeSets: { session: 10 },
+  /** `WireRoutes.holdTimeoutMs`, and the message `wake`. */
+  heldRequests: { session: 10 },
+  /** `WireRoutes.trial`, `WireEndpoint.role`, and the message `trials`. */
+  trials: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -214,6 +218,10 @@ export const VERSION_GATES = {
   imageRanges: { manager: 8 },
   /** Secrets from SOPS and Vault. An older leader would deploy the encrypted files. */
   secretSources: { manager: 8 },
+  /** `Service.sleeping`. */
+  sleep: { manager: 8 },
+  /** `Service.stagedUpdate`. An older leader would give the new revision all traffic. */
+  stagedUpdates: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

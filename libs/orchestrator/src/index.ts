@@ -217,3 +217,13 @@ export {
   type SetReport,
   type SetReports,
 } from './replication/sets.ts';
+export {
+  decideSleep,
+  reportedUntilMs,
+  sleepObstacles,
+  type ProxyActivity,
+  type SleepDecision,
+} from './sleep/decide-sleep.ts';
+export { sleepGroupsOf, wakeGroup, type SleepGroup } from './sleep/sleep-groups.ts';
+export { advanceStage, type StageDecision, type StageTraffic } from './staged/advance-stage.ts';
+export type { RevisionTraffic } from './staged/canary-analysis.ts';

@@ -14,6 +14,9 @@ export {
   WireProxy,
   WireRoutes,
   WireUsers,
+  type ProxyReport,
+  type TrafficCounts,
+  type TrialReport,
 } from './proxy.ts';
 export { AssignmentsAssembler, encodeAssignments } from './assignments-frame.ts';
 export { ErrorRecordSchema, fromWireError, toWireError } from './error-record.ts';

@@ -122,6 +122,8 @@ export const WireEndpoint = z.strictObject({
   isLost: z.boolean().optional(),
   /** See `isAwaitingPort`. This and `targets` are only for agents with the gate `portReadiness`. */
   isAwaitingPort: z.boolean().optional(),
+  /** Set instead of `isServing` for a ready task outside the live set; see `TaskRole`. Needs the gate `trials`. */
+  role: z.enum(['trial', 'spare']).optional(),
   /** On the ingress network: the targets that differ from those of the service. */
   targets: z.record(z.string(), WireTarget).optional(),
   /**

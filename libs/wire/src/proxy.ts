@@ -37,6 +37,19 @@ export const WireRoutes = z.strictObject({
   ranks: z.record(z.string(), z.int()).optional(),
   /** The projects whose tasks may send requests. Absent for the console, and if that is only the default project. */
   access: z.strictObject({ project: z.string(), allowProjects: z.array(z.string()).optional() }).optional(),
+  /** Present for a service that can sleep: how long a request waits for a task. Needs the gate `heldRequests`. */
+  holdTimeoutMs: z.int().positive().optional(),
+  /** Present for a service with canary or blue-green updates. Needs the gate `trials`. */
+  trial: z
+    .strictObject({
+      /** Present while a revision is on trial. */
+      specVersion: z.int().optional(),
+      /** The percentage of the requests for the endpoints with the role `trial`. */
+      weight: z.int().min(0).max(100),
+      /** They get all requests for this host. */
+      testHost: z.string().optional(),
+    })
+    .optional(),
   routes: z.array(
     z.strictObject({
       ...ServedRoute.shape,
@@ -56,3 +69,38 @@ export const WireCertificate = z.strictObject({
   ),
 });
 export type WireCertificate = z.infer<typeof WireCertificate>;
+
+/** A proxy holds a request for a service that has no task. Needs the gate `heldRequests`. */
+export const WakeRequest = z.strictObject({ t: z.literal('wake'), serviceId: z.string().max(64) });
+
+const Count = z.int().nonnegative();
+
+/** The traffic of one revision of a service. */
+const TrafficCounts = z.strictObject({
+  /** The requests that have started. */
+  requests: Count,
+  /** The responses that have ended, and those of them with a status from 500 on. They include the proxy's own. */
+  responses: Count,
+  errors: Count,
+  /** The histogram of the time until a task's response headers. */
+  latency: z.array(Count).max(64).readonly(),
+});
+export type TrafficCounts = z.infer<typeof TrafficCounts>;
+
+/** The traffic since the previous report, for each service with a revision on trial. Needs the gate `trials`. */
+export const TrialReport = z.strictObject({
+  t: z.literal('trials'),
+  services: z
+    .array(
+      z.strictObject({
+        serviceId: z.string().max(64),
+        specVersion: z.int(),
+        live: TrafficCounts,
+        trial: TrafficCounts,
+      }),
+    )
+    .max(10_000),
+});
+export type TrialReport = z.infer<typeof TrialReport>;
+
+export type ProxyReport = z.infer<typeof WakeRequest> | TrialReport;

@@ -9,6 +9,7 @@ import { DataPathReport } from './data-path.ts';
 import { HostRequest } from './host-request.ts';
 import { ImageReport } from './images.ts';
 import { LeaseRequest, LeaseResponse } from './leases.ts';
+import { TrialReport, WakeRequest } from './proxy.ts';
 import { ExecEnded, ExecOffsets, ResumableExecOptions } from './resumable-exec.ts';
 import { RetainedLogsReport } from './retained-logs.ts';
 import { TASK_STREAMS } from './task-streams.ts';
@@ -206,6 +207,8 @@ export const AgentMessage = z.discriminatedUnion('t', [
   z.strictObject({ t: z.literal('peersAlive'), nodeIds: PingedPeers }),
   LeaseRequest,
   ExecEnded,
+  WakeRequest,
+  TrialReport,
   StreamPart,
 ]);
 export type AgentMessage = z.infer<typeof AgentMessage>;

@@ -56,6 +56,8 @@ export const ROUTE_METRICS = [
   'connectErrorsTotal',
   /** The tasks' port. The counters restart when it changes. */
   'port',
+  /** Requests in progress, including WebSocket connections. */
+  'openRequests',
 ] as const;
 
 /** Metric values by name. A missing value is unknown. */

@@ -67,7 +67,9 @@ export class HostNetwork {
 
   /** A task that has served once does not count as starting when it stops. */
   #markServing({ self, endpoints }: ClusterNetworkState): void {
-    const local = endpoints.filter(({ nodeId, isServing }) => isServing && nodeId === self.nodeId);
+    const local = endpoints.filter(
+      ({ nodeId, isServing, role }) => (isServing || role !== undefined) && nodeId === self.nodeId,
+    );
     const serving = new Set(local.map(({ taskId }) => taskId));
     for (const container of this.containers.values()) {
       if (container.isStarting === true && serving.has(container.taskId ?? '')) {

@@ -1,12 +1,13 @@
 import { sleep } from '@skep/io/timers';
 import { EMPTY_HISTOGRAM, type LatencyHistogram } from '@skep/wire';
 
-import type { BackendSlots } from '../plan/backend-slots.ts';
+import { routeIdOfSlot, type BackendSlots } from '../plan/backend-slots.ts';
 import { LATENCY_TABLE } from '../plan/latency-rules.ts';
 import type { RuntimeApi } from './runtime-api.ts';
 
 const RELOAD_POLL_MS = 200;
-const ENTRY = / key=((\w+)\/(\d+)) .*http_req_cnt=(\d+)/g;
+/** Matches a row of the latency table: its key, backend, bucket and counter. */
+export const LATENCY_ENTRY = / key=((\w+)\/(\d+)) .*http_req_cnt=(\d+)/g;
 
 type Slots = BackendSlots['byRoute'];
 
@@ -65,8 +66,8 @@ export class LatencyCollector {
   }
 
   #count(table: string, slots: Slots): void {
-    const routes = new Map(Object.entries(slots).map(([id, { backend }]) => [backend, id]));
-    for (const [, key = '', backend = '', bucket, counter] of table.matchAll(ENTRY)) {
+    const routes = new Map(Object.entries(slots).map(([id, { backend }]) => [backend, routeIdOfSlot(id)]));
+    for (const [, key = '', backend = '', bucket, counter] of table.matchAll(LATENCY_ENTRY)) {
       // The counters have 32 bits, and wrap around.
       const increase = (Number(counter) - (this.#counters.get(key) ?? 0)) >>> 0;
       const id = routes.get(backend);

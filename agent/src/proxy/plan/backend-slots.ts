@@ -26,6 +26,14 @@ export interface SlotRequest {
   readonly port: number;
 }
 
+const TRIAL_SUFFIX = '/trial';
+
+/** A route of a service with staged updates always has a second backend, so that the sum of its counters never falls. */
+export const trialIdOf = (routeId: string): string => `${routeId}${TRIAL_SUFFIX}`;
+
+/** Returns the route of a key in `byRoute`. */
+export const routeIdOfSlot = (id: string): string => id.replace(TRIAL_SUFFIX, '');
+
 const SPARE_MIN = { http: 64, gzip: 32, tcp: 16 } as const;
 const SPARE_SHARE = 0.2;
 

@@ -12,6 +12,7 @@ import {
   isSet,
   respond,
 } from './rule-terms.ts';
+import { TRIAL_BACKEND_RULE, TRIAL_RULES } from './trial-rules.ts';
 
 export { MAP_FILE, WILDCARD_HOST, allowRules, field } from './rule-terms.ts';
 
@@ -30,13 +31,18 @@ export function frontendRules(settings: WireProxy, hasProjects: boolean): string
     ...redirectRules(settings),
     ...guardRules(),
     ...rewriteRules(),
+    ...TRIAL_RULES,
     ...middlewareRules(settings),
+    TRIAL_BACKEND_RULE,
     `use_backend %[${field('backend')}]`,
   ];
 }
 
 /** The rules of each HTTP backend. */
 export const BACKEND_RULES: readonly string[] = [
+  '.if feature(LUA)',
+  `http-request lua.hold if ${isSet('hold')} { nbsrv eq 0 }`,
+  '.endif',
   `http-request set-timeout server var(txn.timeout) if ${isSet('timeout')}`,
   'http-request disable-l7-retry unless { method GET HEAD OPTIONS PUT DELETE }',
   `use-server %[var(txn.task)] if ${isSet('task')}`,
@@ -133,6 +139,7 @@ function rewriteRules(): string[] {
   const isNewTask = `${has('sticky')} { srv_name -m found } !{ srv_name,strcmp(txn.task) eq 0 }`;
   return [
     `http-request set-var(txn.timeout) ${field('timeout')},add(0) if ${has('timeout')}`,
+    `http-request set-var(txn.hold) ${field('hold')} if ${has('hold')}`,
     `http-request set-header ${PROXY_KEY_HEADER} %[${field('key')}] if ${has('console')}`,
     `http-request set-var(txn.unstripped) path if ${has('strip')}`,
     // Relative links need the final slash. Other clients than browsers may not follow a redirect.

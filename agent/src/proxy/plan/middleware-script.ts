@@ -1,12 +1,14 @@
 /* File names are relative to the proxy's directory. */
 export const SCRIPT_FILE = 'middleware.lua';
 export const AUTH_SOCKET = 'sockets/auth.sock';
+/** swarmd listens here for the IDs of services that a request waits for. */
+export const WAKE_SOCKET = 'wake.sock';
 
 /** Carries the map key of the authentication service from the script to the frontend `auth`. */
 export const AUTH_SERVICE_HEADER = 'x-skep-auth-service';
 
 /**
- * The Lua script for what HAProxy's rules cannot do: a subrequest, and a header whose name is data. It is constant, and
+ * The Lua script for what HAProxy's rules cannot do: a subrequest, a wait, and a header whose name is data. It is constant, and
  * reads the texts of `middlewareOf` from variables. It uses a socket, because HAProxy 2.4 has no HTTP client.
  */
 export const SCRIPT: string = String.raw`
@@ -155,5 +157,41 @@ core.register_action('edit_response', { 'http-res' }, function(txn)
     if value ~= '' then txn.http:res_add_header(name, value) end
   end
   for _, cookie in ipairs(granted(txn, 'cookies')) do txn.http:res_add_header('set-cookie', cookie) end
+end)
+
+-- Each thread notifies swarmd once per second and service.
+local notified = {}
+
+local function notify(service)
+  local second = core.now().sec
+  if notified[service] == second then return end
+  notified[service] = second
+  local socket = core.tcp()
+  socket:settimeout(1)
+  if socket:connect('unix@${WAKE_SOCKET}') then
+    socket:send(service .. '\n')
+    -- A socket that is closed at once can lose its data.
+    socket:receive(1)
+  end
+  socket:close()
+end
+
+local function now_ms()
+  local time = core.now()
+  return time.sec * 1000 + time.usec // 1000
+end
+
+core.register_action('hold', { 'http-req' }, function(txn)
+  local timeout_ms, service = txn:get_var('txn.hold'):match('^(%d+),(.+)$')
+  local start_ms = now_ms()
+  while txn.f:nbsrv() == 0 and now_ms() - start_ms < tonumber(timeout_ms) do
+    if txn.sf:stopping() == '1' then
+      -- After a reload, only the new worker gets the task.
+      local headers = { location = { txn.sf:capture_req_uri() }, connection = { 'close' } }
+      return txn:done({ status = 307, headers = headers })
+    end
+    pcall(notify, service)
+    core.msleep(now_ms() - start_ms < 5000 and 10 or 100)
+  end
 end)
 `;

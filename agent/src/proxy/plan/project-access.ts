@@ -4,7 +4,7 @@ import { allowsProject } from '@skep/model/network-policy';
 import type { WireRoutes } from '@skep/wire';
 
 import { TAGGED_CLIENTS, projectTags, taggedAddress } from '../../network/state/isolation.ts';
-import type { BackendSlots } from './backend-slots.ts';
+import { trialIdOf, type BackendSlots } from './backend-slots.ts';
 import type { ServedClaim } from './route-map.ts';
 import { field, isListed } from './rule-terms.ts';
 
@@ -54,9 +54,12 @@ export function callerEntries(
     return name === '*' ? [ANY_CALLER] : tag === undefined ? [] : [callerKey(taggedAddress(tag))];
   };
   const lines = (projects.length === 0 ? [] : claims).flatMap(({ owner, route }) => {
-    const backend = slots[routeIdOf(owner.id, route.name)]?.backend ?? '';
+    const routeId = routeIdOf(owner.id, route.name);
     const { project, allowProjects = [] } = accessOf(owner);
-    return [project, ...allowProjects].flatMap(keysOf).map((key) => `/caller/${backend}/${key} yes`);
+    const keys = [project, ...allowProjects].flatMap(keysOf);
+    return [routeId, trialIdOf(routeId)]
+      .flatMap((id) => slots[id] ?? [])
+      .flatMap(({ backend }) => keys.map((key) => `/caller/${backend}/${key} yes`));
   });
   return [...new Set(lines)];
 }

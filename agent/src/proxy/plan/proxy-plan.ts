@@ -5,14 +5,21 @@ import type { WireCertificate } from '@skep/wire';
 
 import { AccessLists } from './access-lists.ts';
 import { backendModeOf } from './backend-sections.ts';
-import { extendSlots, hasFewSpares, newSlots, type BackendSlots, type SlotRequest } from './backend-slots.ts';
+import {
+  extendSlots,
+  hasFewSpares,
+  newSlots,
+  trialIdOf,
+  type BackendSlots,
+  type SlotRequest,
+} from './backend-slots.ts';
 import { headerReserveOf, type HeaderReserve } from './buffers.ts';
 import { certificateEntries } from './certificate-list.ts';
 import { renderFrontends } from './haproxy-config.ts';
 import { healthEntries } from './health-check.ts';
 import { callerEntries, withPermittedAuth } from './project-access.ts';
 import type { Listeners, ProxyAssignment } from './proxy-input.ts';
-import { renderRouteMap } from './route-map.ts';
+import { renderRouteMap, type ServedClaim } from './route-map.ts';
 import { lostAddressesOf, serverFinder, type Servers } from './servers.ts';
 
 /** The desired state of HAProxy, as JSON data. It has no private keys. */
@@ -58,7 +65,7 @@ export function planProxy(
   const claims = withPermittedAuth(
     domainClaimsOf(owners).filter(({ shadowedBy }) => shadowedBy === undefined),
   );
-  const routes = new Map(claims.map((claim) => [routeIdOf(claim.owner.id, claim.route.name), claim]));
+  const routes = new Map(claims.flatMap(backendsOf));
   const requests = [...routes].map(([routeId, { route }]): SlotRequest => ({
     routeId,
     mode: backendModeOf(route),
@@ -86,6 +93,12 @@ export function planProxy(
     hasProjects: projects.length > 0,
   });
   const lists = new AccessLists(assignment.users);
+  const servers = Object.fromEntries(
+    [...routes].map(([id, { owner, route, role }]) => [
+      slots.byRoute[id]?.backend ?? '',
+      serversOf(owner, route, role),
+    ]),
+  );
   return {
     lists,
     needsReload: extended === undefined || frontends !== running?.frontends,
@@ -94,14 +107,9 @@ export function planProxy(
       slots,
       reserve,
       passthrough: bindsPassthrough ? 'bound' : hasPassthrough ? 'steered' : undefined,
-      servers: Object.fromEntries(
-        [...routes].map(([id, { owner, route }]) => [
-          slots.byRoute[id]?.backend ?? '',
-          serversOf(owner.id, route),
-        ]),
-      ),
+      servers,
       map: [
-        ...renderRouteMap(claims, slots.byRoute, settings, lists),
+        ...renderRouteMap(claims, { slots, servers }, settings, lists),
         ...callerEntries(claims, slots.byRoute, projects),
         ...healthEntries(settings),
       ],
@@ -110,6 +118,16 @@ export function planProxy(
     lostAddresses: lostAddressesOf(assignment),
     pems: new Map(served.map(([host, { pem }]) => [host, pem])),
   };
+}
+
+function backendsOf(claim: ServedClaim): [id: string, ServedClaim & { readonly role?: 'trial' }][] {
+  const id = routeIdOf(claim.owner.id, claim.route.name);
+  return claim.owner.trial === undefined
+    ? [[id, claim]]
+    : [
+        [id, claim],
+        [trialIdOf(id), { ...claim, role: 'trial' }],
+      ];
 }
 
 /** Whether a plan is live, but should get a reload soon. */

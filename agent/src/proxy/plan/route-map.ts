@@ -4,7 +4,7 @@ import { CONSOLE_ROUTE_ID, authServicesOf, routeIdOf, terminatesTls, type Domain
 import type { WireProxy, WireRoutes } from '@skep/wire';
 
 import type { AccessLists } from './access-lists.ts';
-import type { BackendSlots } from './backend-slots.ts';
+import { trialIdOf, type BackendSlots } from './backend-slots.ts';
 import {
   MIDDLEWARE_MAP_FIELDS,
   authServiceKey,
@@ -13,6 +13,7 @@ import {
   type MiddlewareFlag,
 } from './middleware-fields.ts';
 import type { AssignedRoute } from './proxy-input.ts';
+import type { Servers } from './servers.ts';
 
 /*
  * All text that users write reaches HAProxy as entries of one map, never as configuration. The map is matched by
@@ -43,6 +44,9 @@ export const ROUTE_FIELDS = [
   'networks',
   'users',
   ...MIDDLEWARE_MAP_FIELDS,
+  'hold',
+  'trial',
+  'weight',
 ] as const;
 export type RouteField = (typeof ROUTE_FIELDS)[number];
 
@@ -58,10 +62,17 @@ export type RouteFlag =
   | 'strip'
   | 'sticky'
   | 'log'
+  | 'hold'
+  | 'split'
   | MiddlewareFlag
   | 'console';
 
 export type ServedClaim = Omit<DomainClaim<WireRoutes>, 'route'> & { readonly route: AssignedRoute };
+
+interface Backends {
+  readonly slots: BackendSlots;
+  readonly servers: Readonly<Record<string, Servers>>;
+}
 
 type Fields = Partial<Record<RouteField, string | number | undefined>>;
 type Entry = readonly [key: string, value: string];
@@ -72,19 +83,19 @@ const SAFE_TEXT = /^[\w.,|/*~@+=-]+$/;
 /** Returns the lines of the routes, and fills `lists`. An entry with other characters than the API accepts is left out. */
 export function renderRouteMap(
   claims: readonly ServedClaim[],
-  slots: BackendSlots['byRoute'],
+  backends: Backends,
   settings: WireProxy,
   lists: AccessLists,
 ): string[] {
   const entries = new Map<string, string>();
   const hasPassthrough = claims.some(({ route }) => route.protocol === 'passthrough');
   const backendOf = ({ owner, route }: ServedClaim): string =>
-    slots[routeIdOf(owner.id, route.name)]?.backend ?? '';
+    backends.slots.byRoute[routeIdOf(owner.id, route.name)]?.backend ?? '';
   const authServices = authServicesOf(claims);
   for (const claim of claims) {
     const { owner, route } = claim;
     const target = {
-      backend: backendOf(claim),
+      ...backendFields(claim, backends),
       ...lists.add(route),
       ...middlewareOf(route, owner.routes, lists),
     };
@@ -101,6 +112,22 @@ export function renderRouteMap(
     }
   }
   return [...entries].map(([key, value]) => `${key} ${value}`);
+}
+
+/** Requests avoid a revision that has no task, unless that is the only one to get them. */
+function backendFields({ owner, route, host }: ServedClaim, { slots, servers }: Backends): Fields {
+  const routeId = routeIdOf(owner.id, route.name);
+  const [backend = '', trial = ''] = [routeId, trialIdOf(routeId)].map((id) => slots.byRoute[id]?.backend);
+  const hasServers = (name: string): boolean => Object.keys(servers[name] ?? {}).length > 0;
+  const { specVersion, weight = 0, testHost } = owner.trial ?? {};
+  const hold = owner.holdTimeoutMs && `${String(owner.holdTimeoutMs)},${owner.id}`;
+  if (specVersion !== undefined && trial !== '' && host === testHost) {
+    return { backend: trial, hold };
+  }
+  if (weight === 0 || !hasServers(trial)) {
+    return { backend, hold };
+  }
+  return hasServers(backend) ? { backend, hold, trial, weight } : { backend: trial, hold };
 }
 
 function domainEntries(claim: ServedClaim, target: Fields, settings: WireProxy): Entry[] {
@@ -161,6 +188,8 @@ function routeValue(
       strip: isStripped,
       sticky: route.sticky,
       log: route.accessLog,
+      hold: target.hold !== undefined,
+      split: target.trial !== undefined,
       console: isConsole,
     },
   );

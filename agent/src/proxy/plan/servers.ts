@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 
 import { formatHostPort, isLoopbackHost, parseIp } from '@skep/kernel';
 import { CONSOLE_ROUTE_ID, type Route } from '@skep/model';
-import { targetKeyOf, type WireEndpoint } from '@skep/wire';
+import { targetKeyOf, type WireEndpoint, type WireRoutes } from '@skep/wire';
 
 import { acceptingEndpoints } from '../../network/state/endpoint-targets.ts';
 import type { ProxyAssignment } from './proxy-input.ts';
@@ -40,24 +40,33 @@ export function lostAddressesOf(assignment: ProxyAssignment): Set<string> {
   );
 }
 
-/** Returns a function that lists the servers of a route. */
-export function serverFinder(assignment: ProxyAssignment): (ownerId: string, route: Route) => Servers {
+/** Returns a function that lists the servers of a route, or those of its revision on trial. */
+export function serverFinder(
+  assignment: ProxyAssignment,
+): (owner: WireRoutes, route: Route, role?: 'trial') => Servers {
   const { endpoints, self } = assignment;
   const ready = readyNodesOf(assignment);
-  const serving = Map.groupBy(
-    endpoints.filter(({ isServing, address }) => isServing && parseIp(address)?.family === 4),
+  const byService = Map.groupBy(
+    endpoints.filter(({ address }) => parseIp(address)?.family === 4),
     ({ serviceId }) => serviceId,
   );
+  // A held request waits until a task listens.
+  const serving = ({ id, holdTimeoutMs }: WireRoutes, role: 'trial' | undefined): WireEndpoint[] =>
+    (byService.get(id) ?? []).filter((endpoint) =>
+      role === undefined
+        ? endpoint.isServing && (holdTimeoutMs === undefined || endpoint.isAwaitingPort !== true)
+        : endpoint.role === role,
+    );
   /** As in the routing mesh, nodes that are not ready count only if there is no other. */
   const reachable = <T extends { readonly nodeId: string }>(all: readonly T[]): readonly T[] => {
     const onReadyNodes = all.filter(({ nodeId }) => ready.has(nodeId));
     return onReadyNodes.length > 0 ? onReadyNodes : all;
   };
-  return (ownerId, route) =>
+  return (owner, route, role) =>
     Object.fromEntries(
-      ownerId === CONSOLE_ROUTE_ID
+      owner.id === CONSOLE_ROUTE_ID
         ? reachable(assignment.managers).flatMap((manager) => managerServer(manager, self))
-        : acceptingEndpoints(reachable(serving.get(ownerId) ?? []), route).map((endpoint) =>
+        : acceptingEndpoints(reachable(serving(owner, role)), route).map((endpoint) =>
             taskServer(endpoint, route, self),
           ),
     );

@@ -235,6 +235,10 @@ class Manager implements ControlPlane {
     return this.#components.dispatcher.usage;
   }
 
+  proxies(): ReturnType<ControlPlane['proxies']> {
+    return this.#components.dispatcher.proxies;
+  }
+
   async openStream(request: StreamRequest): Promise<StreamChannel> {
     if (this.#components.leadership.isLeading) {
       return this.#components.streams.open(request);

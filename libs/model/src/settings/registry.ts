@@ -9,17 +9,22 @@ import {
   cpuUsage,
   duration,
   exitCode,
+  hostName,
   hostPaths,
   marker,
   memoryUsage,
   names,
   oneOf,
   orOff,
+  percentage,
   port,
+  ratio,
   replicas,
+  requestCount,
   requestRate,
   standbys,
   timeZone,
+  trafficSteps,
   valueType,
   vaultReference,
   volumeSize,
@@ -50,6 +55,18 @@ export const SETTINGS = {
   'skep.autoscale.requests': { type: requestRate, help: 'target requests per second and task, at the proxy' },
   'skep.autoscale.up-window': { ...WINDOW, default: '30s', help: 'time of high usage before scaling up' },
   'skep.autoscale.down-window': { ...WINDOW, default: '5m', help: 'time of low usage before scaling down' },
+
+  'skep.sleep': {
+    type: orOff(duration('10s', '7d')),
+    help: 'stop the tasks after this time without requests, and start them for the next one',
+    valueKey: 'after',
+  },
+  'skep.sleep.timeout': {
+    // The proxy closes a client's connection after 5 minutes without data.
+    type: duration('1s', '4m'),
+    default: '1m',
+    help: 'how long the proxy holds a request while the service wakes',
+  },
 
   'skep.schedule': {
     // Only managers have the cron library, so they validate the expression.
@@ -133,6 +150,48 @@ export const SETTINGS = {
     help: 'what the image watch does with a new image',
   },
   'skep.update.deadline': { type: duration('1s', '7d'), help: 'time without progress until an update fails' },
+  'skep.update.strategy': {
+    type: oneOf(['rolling', 'canary', 'blue-green']),
+    default: 'rolling',
+    help: 'how a new revision gets the traffic',
+  },
+  'skep.update.steps': {
+    type: trafficSteps,
+    default: '10,50',
+    help: 'percentages of the requests that a canary gets before the switch',
+  },
+  'skep.update.step-duration': {
+    type: duration('5s', '7d'),
+    default: '5m',
+    help: 'minimum duration of each step of a canary',
+  },
+  'skep.update.min-requests': {
+    type: requestCount,
+    default: '100',
+    help: 'responses that a canary must send in each step',
+  },
+  'skep.update.max-error-rate': {
+    type: percentage,
+    default: '1%',
+    help: 'share of server errors that a canary may have above the last good revision',
+  },
+  'skep.update.max-latency': {
+    type: orOff(ratio),
+    default: '2',
+    help: 'highest p95 latency of a canary, as a multiple of that of the last good revision',
+  },
+  'skep.update.promotion': {
+    type: oneOf(['automatic', 'manual']),
+    help: 'whether the switch waits for "swarm service promote"; by default, only that of blue-green does',
+  },
+  'skep.update.test-domain': {
+    type: hostName,
+    help: 'domain of the service that leads to the new revision before the switch',
+  },
+  'skep.update.keep': {
+    type: duration('0s', '7d'),
+    help: 'how long the old tasks stay after the switch; by default, 10m for blue-green',
+  },
   'skep.after': {
     type: commaList(
       'services, each with an optional :started, :healthy or :completed',

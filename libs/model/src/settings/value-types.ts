@@ -94,6 +94,28 @@ export const requestRate = valueType('usage', 'a number from 0.01 to 1000000', (
   decimalIn(text, 0.01, 1e6),
 );
 
+export const requestCount = valueType('count', 'an integer from 1 to 1000000', (text) =>
+  text.includes('.') ? undefined : decimalIn(text, 1, 1e6),
+);
+
+export const percentage = valueType('usage', 'a percentage from 0% to 100%', (text) =>
+  decimalIn(text.trim().replace(/%$/, ''), 0, 100),
+);
+
+export const ratio = valueType('usage', 'a factor from 1.1 to 100', (text) => decimalIn(text, 1.1, 100));
+
+const STEPS_MAX = 20;
+
+export const trafficSteps = valueType('list', 'rising percentages from 1 to 99, such as 10,50', (text) => {
+  const steps = (text.match(/[^\s,]+/g) ?? []).map((step) => Number(/^(\d{1,2})%?$/.exec(step)?.[1]));
+  const isRising = steps.every((step, index) => step > (steps[index - 1] ?? 0));
+  return isRising && steps.length > 0 && steps.length <= STEPS_MAX ? steps : undefined;
+});
+
+export const hostName = valueType('text', 'a host name such as next.example.com', (text) =>
+  /^[^\s/,*]{1,253}$/.test(text.trim()) ? text.trim().toLowerCase() : undefined,
+);
+
 /** The parsed value is in milliseconds. */
 export function duration(min: string, max: string): ValueType<number> {
   const [minMs, maxMs] = [unwrap(parseDurationMs(min)), unwrap(parseDurationMs(max))];

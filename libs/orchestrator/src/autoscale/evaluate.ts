@@ -1,5 +1,6 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
+  isSuspended,
   isUpdatePaused,
   isUpdating,
   type AutoscaleDecision,
@@ -10,6 +11,7 @@ import {
 import type { AutoscalePolicy, AutoscaleTarget } from '@skep/model/autoscale-labels';
 import type { ReadTx } from '@skep/store';
 
+import { activeStageOf } from '@skep/model/staged-update';
 import { canAutoscale } from '../nodes/manager-level.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
 import { replicaHeadroom } from '../quota/headroom.ts';
@@ -132,15 +134,14 @@ const isBetweenTasks = ({ average, silentNodeIds }: Reading): boolean =>
 
 /** Returns the state of a service whose count must not change, whatever its metrics are. */
 function holdOf(tx: ReadTx, service: Service, { serving }: Replicas): string | undefined {
-  const { spec, specVersion, lastGood, stopped } = service;
-  if (replicasIn(spec) === 0 || stopped !== undefined) {
+  const { spec, specVersion, lastGood } = service;
+  if (replicasIn(spec) === 0 || isSuspended(service)) {
     return 'paused';
   }
   // New tasks distort the metrics. Until one serves, the last good revision scales as usual.
-  if (
-    isUpdating(service) &&
-    (lastGood === undefined || serving.some((task) => task.specVersion === specVersion))
-  ) {
+  const hasNewTraffic =
+    (activeStageOf(service)?.weight ?? 0) > 0 || serving.some((task) => task.specVersion === specVersion);
+  if (isUpdating(service) && (lastGood === undefined || hasNewTraffic)) {
     return 'updating';
   }
   if (isUpdatePaused(service) && lastGood === undefined) {

@@ -14,6 +14,7 @@ import type { AutoscaleTarget } from '@skep/model/autoscale-labels';
 import { isFailingReadiness } from '@skep/model/readiness-check';
 import type { ReadTx } from '@skep/store';
 
+import { liveTasksOf } from '@skep/model/staged-update';
 import { replicasIn } from '../tasks/autoscale-policy.ts';
 import { byNewest, isActive } from '../tasks/slot.ts';
 
@@ -73,7 +74,7 @@ export interface Replicas {
 }
 
 export function replicasOf(tx: ReadTx, service: Service): Replicas {
-  const all = tx.tasksByService(service.id);
+  const all = liveTasksOf(service, tx.tasksByService(service.id));
   const active = all.filter(isActive);
   // The replacement of a task that serves is not a missing replica.
   const served = new Set(active.filter(isServingTask).map(({ slot }) => slot));
@@ -211,7 +212,7 @@ function observeRequests(context: ObserveContext, service: Service, replicas: Re
 }
 
 /** A node that is down may only be cut off from the managers. Draining it confirms that it is out of service. */
-function mayServeRequests(node: Node): boolean {
+export function mayServeRequests(node: Node): boolean {
   return node.status.state === 'ready'
     ? ['proxyMissing', 'proxyPortInUse'].every((kind) => conditionOf(node, kind) === undefined)
     : node.spec.availability !== 'drain';

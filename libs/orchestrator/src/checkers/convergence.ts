@@ -1,8 +1,9 @@
 import {
   TASK_STATE_ORDER,
+  isSuspended,
   matchesConstraint,
-  parseConstraints,
   originServiceIdOf,
+  parseConstraints,
   type Node,
   type Service,
 } from '@skep/model';
@@ -36,7 +37,7 @@ export function convergenceProblem(tx: ReadTx): string | undefined {
 }
 
 function problemOf(tx: ReadTx, service: Service): string | undefined {
-  if (service.stopped !== undefined) {
+  if (isSuspended(service)) {
     return tx.tasksByService(service.id).some(isTaskActive) ? 'is stopped but has active tasks' : undefined;
   }
   if (service.jobIteration === undefined) {

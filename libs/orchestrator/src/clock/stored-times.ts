@@ -22,6 +22,7 @@ export const EVENT_TIMES: Readonly<Partial<Record<Kind, readonly string[]>>> = {
     'updateStatus.startedAtMs',
     'updateStatus.completedAtMs',
     'updateStatus.resumedAtMs',
+    'stagedUpdate.sinceMs',
     'schedule.runs.*.startedAtMs',
     'schedule.runs.*.endedAtMs',
   ],
@@ -45,7 +46,7 @@ export const EVENT_TIMES: Readonly<Partial<Record<Kind, readonly string[]>>> = {
 
 /** Maps each deadline to the event from which it was computed. It moves with that event. */
 export const DEADLINES: Readonly<Partial<Record<Kind, Readonly<Record<string, string>>>>> = {
-  service: { 'updateStatus.retryUntilMs': 'updatedAtMs' },
+  service: { 'updateStatus.retryUntilMs': 'updatedAtMs', 'stagedUpdate.keepUntilMs': 'stagedUpdate.sinceMs' },
   task: { startAfterMs: 'createdAtMs' },
   user: { 'link.expiresAtMs': 'updatedAtMs' },
   session: { endsAtMs: 'createdAtMs', expiresAtMs: 'updatedAtMs' },

@@ -10,6 +10,7 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { activeStageOf } from '@skep/model/staged-update';
 import { retriedRun } from '../pre-start/request-run.ts';
 import { following } from '../tasks/good-revision.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
@@ -64,8 +65,10 @@ export function resumeRollout(tx: WriteTx, input: RolloutInput): Service {
   if (isUpdating(service)) {
     return service;
   }
+  // A failure would have aborted a staged update.
+  const stage = activeStageOf(service);
   const specVersion =
-    hasFailures(tx, service) || blockingPreStart(service)?.state === 'failed'
+    (stage === undefined && hasFailures(tx, service)) || blockingPreStart(service)?.state === 'failed'
       ? nextSpecVersion(tx, service)
       : service.specVersion;
   return transition(
@@ -74,6 +77,7 @@ export function resumeRollout(tx: WriteTx, input: RolloutInput): Service {
       ...service,
       ...retriedRun(service, specVersion),
       specVersion,
+      stagedUpdate: stage === undefined ? service.stagedUpdate : { ...stage, specVersion },
       lastGood: following(service.lastGood, { spec: service.spec, specVersion }),
     }),
     { states: RESUMED, verb: 'resumed', by: input.by, errorSuffix: 'has no paused update' },

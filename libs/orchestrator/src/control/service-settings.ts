@@ -28,6 +28,7 @@ import { skepLabelsOf, type NewerRule } from './newer-rules.ts';
 import { assertReadinessCheck } from './readiness-check.ts';
 import { assertReplication } from './replication-rules.ts';
 import { assertRouteLabels } from './service-routes.ts';
+import { assertSleep, assertUpdateStrategy } from './strategy-rules.ts';
 
 const LABEL_FIELDS = [
   ['service', 'labels', (spec: ServiceSpec) => spec.labels],
@@ -68,6 +69,8 @@ export function settingRules(tx: ReadTx, stored: ServiceSpec | undefined): Newer
     assertWatchOptions,
     assertRouteLabels,
     assertNetworkPolicy,
+    assertUpdateStrategy,
+    assertSleep,
   ];
   return rules.map((rule) => ({ input: skepLabelsOf, assert: (spec) => rule(spec, tx, stored) }));
 }

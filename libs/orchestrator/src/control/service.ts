@@ -19,6 +19,8 @@ import { newRun, runAfterChange, keepMigratedImage, specForRetry } from '../pre-
 import { withDefaultLimits } from '../quota/default-limits.ts';
 import { admissionNotes } from '../quota/notes.ts';
 import { reservedSpecOf } from '../quota/usage.ts';
+import { wakeFields } from '../sleep/sleep-groups.ts';
+import { withStage, withSwitchBack } from '../staged/start-stage.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { hasSamePlacement, revisionFields, servingRevision } from '../tasks/good-revision.ts';
 import { digestsForRelease } from '../tasks/image-digests.ts';
@@ -160,25 +162,28 @@ function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec, input: Up
   const unfinished = isUpdateUnfinished(service) && !isJob(spec) ? service.updateStatus : undefined;
   const specVersion = isRollout || isNewRun ? nextSpecVersion(tx, service) : service.specVersion;
   const digests = (isRollout || isNewRun) && !isRollback ? digestsForRelease(tx, service, spec) : {};
-  const updated = tx.update(
-    'service',
-    defined({
-      ...rest,
-      ...revisionFields(tx, service, { spec, specVersion }),
-      ...runAfterChange(service, { spec, specVersion, ...digests }, input),
-      changedFrom: service.version,
-      spec,
-      previousSpec: service.spec,
-      previousSpecVersion: service.specVersion,
-      specVersion,
-      ...jobFields(tx, service, spec, isNewRun),
-      ...digests,
-      updateStatus: isRollout ? startedStatus(tx.nowMs, isRollback) : unfinished,
-    }),
-  );
+  const next: Service = defined({
+    ...rest,
+    ...wakeFields(service, tx.nowMs),
+    ...revisionFields(tx, service, { spec, specVersion }),
+    ...runAfterChange(service, { spec, specVersion, ...digests }, input),
+    changedFrom: service.version,
+    spec,
+    previousSpec: service.spec,
+    previousSpecVersion: service.specVersion,
+    specVersion,
+    ...jobFields(tx, service, spec, isNewRun),
+    ...digests,
+    updateStatus: isRollout ? startedStatus(tx.nowMs, isRollback) : unfinished,
+  });
+  const updated = tx.update('service', isRollout ? withStrategy(tx, service, next, isRollback) : next);
   pruneServiceCredentials(tx, service.id, retainedSpecs(updated));
   return updated;
 }
+
+/** A rollback is never staged. */
+const withStrategy = (tx: WriteTx, before: Service, after: Service, isRollback: boolean): Service =>
+  isRollback ? withSwitchBack(tx, before, after) : withStage(before, after, tx.nowMs);
 
 /** A change never starts a run of a scheduled job. Its next task gets the new spec. */
 function jobFields(
@@ -268,21 +273,20 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
     message: 'manually requested rollback',
   } as const;
   const specVersion = nextSpecVersion(tx, service);
-  const restored = tx.update(
-    'service',
-    defined({
-      ...rest,
-      ...revisionFields(tx, service, { spec, specVersion }),
-      ...rollbackRecord(tx, service, spec),
-      ...runAfterChange(service, { spec, specVersion }, { isRollback: true }),
-      changedFrom: service.version,
-      spec,
-      specVersion,
-      previousSpec: service.spec,
-      previousSpecVersion: service.specVersion,
-      ...(isJob(spec) ? jobFields(tx, service, spec, true) : { updateStatus }),
-    }),
-  );
+  const next: Service = defined({
+    ...rest,
+    ...wakeFields(service, tx.nowMs),
+    ...revisionFields(tx, service, { spec, specVersion }),
+    ...rollbackRecord(tx, service, spec),
+    ...runAfterChange(service, { spec, specVersion }, { isRollback: true }),
+    changedFrom: service.version,
+    spec,
+    specVersion,
+    previousSpec: service.spec,
+    previousSpecVersion: service.specVersion,
+    ...(isJob(spec) ? jobFields(tx, service, spec, true) : { updateStatus }),
+  });
+  const restored = tx.update('service', withSwitchBack(tx, service, next));
   assertSidecarRelations(tx, restored);
   return isSkipped ? skipRun(tx, restored, service) : restored;
 }

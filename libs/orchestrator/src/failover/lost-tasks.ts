@@ -6,6 +6,7 @@ import {
   isNodeLocal,
   isServingTask,
   isStatusStale,
+  isSuspended,
   runsInProgress,
   slotOrNodeOf,
   supports,
@@ -20,6 +21,7 @@ import { nameOfNode } from '../nodes/node-name.ts';
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
 import { isLastGoodTask } from '../reconciler/task-fitness.ts';
 import { emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from '../reconciler/task-plan.ts';
+import { taskSetsOf } from '../staged/task-sets.ts';
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
 import { byNewest, isActive, isAlive, isAvailable, isRunning, slotName } from '../tasks/slot.ts';
@@ -52,7 +54,10 @@ type Verdict = 'adopt' | 'stop' | 'wait' | number;
 export function planLostTasks(tx: ReadTx, input: LostInput): TaskPlan {
   const plan = emptyPlan();
   const keyOf = (task: Task): string => `${slotOrNodeOf(task)}/${String(task.jobIteration)}`;
-  Map.groupBy(input.tasks, keyOf).forEach((tasks) => planSlot(tx, { ...input, tasks }, plan));
+  const { live, trial } = taskSetsOf(input.service, input.tasks);
+  for (const { service, tasks: all } of trial === undefined ? [live] : [live, trial]) {
+    Map.groupBy(all, keyOf).forEach((tasks) => planSlot(tx, { ...input, service, tasks }, plan));
+  }
   return plan;
 }
 
@@ -74,7 +79,7 @@ function planSlot(tx: ReadTx, input: LostInput, plan: TaskPlan): void {
       return;
     }
     if (verdict === 'stop') {
-      const isInterrupted = service.stopped !== undefined && isAlive(task);
+      const isInterrupted = isSuspended(service) && isAlive(task);
       plan.stop.push({ taskId: task.id, desiredState: 'shutdown', isInterrupted });
     } else if (node?.status.state !== 'ready' && !isStatusStale(task.status)) {
       // The node has reported the task and is gone again.
@@ -192,7 +197,7 @@ function isObsolete(task: Task, { service, eviction, canKeepLost }: LostInput): 
       : runsInProgress(service.schedule).map(({ number }) => number);
   return (
     service.pendingDelete === true ||
-    service.stopped !== undefined ||
+    isSuspended(service) ||
     !runs.includes(task.jobIteration ?? 0) ||
     eviction?.(task) !== undefined ||
     canKeepLost?.() !== true

@@ -23,6 +23,7 @@ import {
 import { completionsOf } from '@skep/model/job-completions';
 import { projectOf, type ReadTx } from '@skep/store';
 
+import { updateStrategyOf } from '@skep/model/update-strategy';
 import { matchesPlacement } from '../nodes/node-fitness.ts';
 import { CONCURRENT_RUNS_MAX } from '../schedules/advance.ts';
 import { scheduleLabelsOf, scheduleSettingsOf } from '../schedules/settings.ts';
@@ -155,7 +156,10 @@ export class UsageMeter {
     const byName = new Map(services.map((service) => [service.spec.name, service]));
     const usageOf = (service: Workload, spec: ServiceSpec): QuotaUsage => {
       const target = byName.get(sidecarTargetOf(spec.task) ?? '');
-      const count = service.stopped === undefined ? this.taskCount(target ?? { ...service, spec }) : 0;
+      const leader = target ?? { ...service, spec };
+      // A staged update runs both revisions in full, for as long as its user likes.
+      const sets = updateStrategyOf(leader.spec) === undefined ? 1 : 2;
+      const count = service.stopped === undefined ? sets * this.taskCount(leader) : 0;
       const task = taskUsage(spec.task);
       return { ...mapUsage((each) => count * task[each]), publishedPorts: spec.endpoint?.ports?.length ?? 0 };
     };

@@ -1,9 +1,10 @@
 import {
   hasAnonymousVolumes,
-  runsOncePerSlot,
-  rebalanceChoiceOf,
-  supports,
   isSidecar,
+  isSuspended,
+  rebalanceChoiceOf,
+  runsOncePerSlot,
+  supports,
   type Service,
   type Task,
 } from '@skep/model';
@@ -24,7 +25,7 @@ export function serviceStayReason(tx: ReadTx, service: Service): string | undefi
   if (mode.type !== 'replicated') {
     return mode.type === 'global' ? 'global' : 'job';
   }
-  if (service.stopped !== undefined) {
+  if (isSuspended(service)) {
     return 'notRunning';
   }
   if (choice === 'false') {

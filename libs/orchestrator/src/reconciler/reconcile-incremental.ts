@@ -1,4 +1,4 @@
-import { isServingTask, startAfterOf, isSidecar, type Service } from '@skep/model';
+import { isServingTask, isSidecar, isSuspended, startAfterOf, type Service } from '@skep/model';
 
 import { isGone, slotsByNumber, stoppingTasks, type SlotFacts } from '../tasks/slot.ts';
 import { reconcileSlot } from './reconcile-slot.ts';
@@ -19,7 +19,8 @@ export function isSettled(service: Service, plan: TaskPlan): boolean {
   return (
     mode.type === 'replicated' &&
     !isSidecar(service.spec) &&
-    service.stopped === undefined &&
+    !isSuspended(service) &&
+    service.stagedUpdate === undefined &&
     (plan.hasMore !== true || canGrow) &&
     plan.updateStatus === undefined &&
     !needsAllSlots(service) &&

@@ -1,7 +1,7 @@
 import { isNodeLocal, type Service, type Task } from '@skep/model';
 
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
-import { isRunning, slotsByNumber, stoppingTasks, type Slot } from '../tasks/slot.ts';
+import { isRunning, slotsByNumber, stoppingTasks, type Slot, type SlotFacts } from '../tasks/slot.ts';
 import { serviceClaims } from '../volumes/claims.ts';
 import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
 import { rolloutOf } from './rollout.ts';
@@ -11,8 +11,14 @@ import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-
 import { planUpdate } from './update-plan.ts';
 
 /** Reconciles a replicated service: one slot per replica, each with one task of the current spec. */
-export function reconcileReplicated(base: ReconcileInput): TaskPlan {
+export function reconcileReplicated(input: ReconcileInput): TaskPlan {
   const plan = emptyPlan();
+  planUpdate(reconcileReplicas(input, plan), rolloutOf(input, plan));
+  return plan;
+}
+
+/** Fills, repairs and removes slots, but replaces no outdated task. Returns the slots that stay. */
+export function reconcileReplicas(base: ReconcileInput, plan: TaskPlan): SlotFacts[] {
   const slots = slotsByNumber(base.tasks);
   const input: ReconcileInput = {
     ...base,
@@ -38,8 +44,7 @@ export function reconcileReplicated(base: ReconcileInput): TaskPlan {
   for (const slot of facts) {
     startReadyTasks(slot, input, plan);
   }
-  planUpdate(facts, rolloutOf(input, plan));
-  return plan;
+  return facts;
 }
 
 function replicasOf(service: Service): number {

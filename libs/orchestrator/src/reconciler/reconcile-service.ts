@@ -1,11 +1,12 @@
 import { assertNever } from '@skep/kernel';
-import { isRunSkipped, type Node } from '@skep/model';
+import { isRunSkipped, isSuspended, type Node } from '@skep/model';
 
 import { isGone } from '../tasks/slot.ts';
 import { reconcileGlobal } from './reconcile-global.ts';
 import { reconcileGlobalJob, reconcileReplicatedJob, reconcileScheduledJob } from './reconcile-job.ts';
 import { reconcileReplicated } from './reconcile-replicated.ts';
 import { reconcileSidecar } from './reconcile-sidecar.ts';
+import { reconcileStaged } from './reconcile-staged.ts';
 import { reconcileStopped } from './reconcile-stopped.ts';
 import { isLastGoodTask } from './task-fitness.ts';
 import { STOP_MAX, emptyPlan, wakeAt, type ReconcileInput, type TaskPlan, type Hold } from './task-plan.ts';
@@ -29,7 +30,7 @@ export function reconcileService(base: ReconcileInput & { readonly nodes: () => 
   if (isRunSkipped(service)) {
     return reconcileStopped({ ...input, hasRunningDependents: () => false });
   }
-  if (service.stopped !== undefined) {
+  if (isSuspended(service)) {
     return reconcileStopped(input);
   }
   const plan = service.schedule === undefined ? reconcileMode(input) : reconcileScheduledJob(input);
@@ -46,7 +47,7 @@ function reconcileMode(input: ReconcileInput & { readonly nodes: () => readonly 
   const { mode } = input.service.spec;
   switch (mode.type) {
     case 'replicated':
-      return reconcileReplicated(input);
+      return input.service.stagedUpdate === undefined ? reconcileReplicated(input) : reconcileStaged(input);
     case 'global':
       return reconcileGlobal({ ...input, nodes: input.nodes() });
     case 'replicated-job':

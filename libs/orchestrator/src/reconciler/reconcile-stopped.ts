@@ -1,4 +1,4 @@
-import { effectiveStopGraceNs, startAfterOf, type Service, type Task } from '@skep/model';
+import { effectiveStopGraceNs, isSuspended, startAfterOf, type Service, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { targetServiceOf } from '../tasks/sidecars.ts';
@@ -9,7 +9,7 @@ import { STOP_MAX, emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from 
 /** How often a stopped service polls its dependents. */
 const POLL_MS = 250;
 
-/** Reconciles a service of a stopped stack: shuts down its tasks after those of its dependents, and creates none. */
+/** Reconciles a stopped or sleeping service: shuts down its tasks after those of its dependents, and creates none. */
 export function reconcileStopped({ tasks, hasRunningDependents, nowMs }: ReconcileInput): TaskPlan {
   const plan = emptyPlan();
   const active = tasks.filter(isActive);
@@ -59,7 +59,7 @@ export function hasRunningDependents(tx: ReadTx, service: Service, nowMs: number
     .list('service')
     .some(
       (other) =>
-        other.stopped !== undefined &&
+        isSuspended(other) &&
         !dependencyIds.has(other.id) &&
         dependencyIdsOf(tx, other).has(service.id) &&
         tx.tasksByService(other.id).some(isPending),

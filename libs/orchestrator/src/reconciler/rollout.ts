@@ -38,6 +38,16 @@ export function rolloutOf(input: Omit<ReconcileInput, 'tasks'>, plan: TaskPlan):
   };
 }
 
+/** Any failure aborts a staged update, whatever its failure action is, and also while a user has paused it. */
+export function stagedRolloutOf(input: Omit<ReconcileInput, 'tasks'>, plan: TaskPlan): Rollout {
+  const rollout = rolloutOf(input, plan);
+  return {
+    ...rollout,
+    policy: { ...rollout.policy, failureAction: 'rollback', maxFailurePerMille: 0 },
+    rollbackTo: input.service.lastGood,
+  };
+}
+
 /** A return to the good revision is never rolled back, and neither is an update to a spec with the same tasks. */
 function automaticTarget(service: Service): GoodRevision | undefined {
   const target = service.lastGood ?? rollbackTarget(service);

@@ -97,6 +97,7 @@ function findWait(service: Service, search: Search): DependencyWait | undefined 
 function pendingConditions(tx: ReadTx, service: Service): StartAfter[] {
   if (
     isOff(service) ||
+    service.sleeping !== undefined ||
     isRunSkipped(service) ||
     isBetweenRuns(service) ||
     hasRollbackSince(service, service.resumedAtMs)

@@ -91,7 +91,7 @@ function keepRetrying(progress: readonly SlotProgress[], { service, policy, plan
   }
 }
 
-function awaitHold({ failure, subject = 'a migration', problem }: Hold, rollout: Rollout): void {
+export function awaitHold({ failure, subject = 'a migration', problem }: Hold, rollout: Rollout): void {
   if (!isUpdating(rollout.service)) {
     return;
   }

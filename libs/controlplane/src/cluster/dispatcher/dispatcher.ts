@@ -27,6 +27,7 @@ import { ConditionReports } from './nodes/node-conditions.ts';
 import { NodeMonitor } from './nodes/node-monitor.ts';
 import { recordExecEnd, storeDescription } from './nodes/node-records.ts';
 import { applyReports, gracePeriodMs, systemContext } from './nodes/node-status.ts';
+import { createProxyFeed } from './nodes/proxy-feed.ts';
 import { RecentContacts } from './nodes/recent-contacts.ts';
 import { registerNode, type Hello } from './nodes/registration.ts';
 import { RetainedLogIndex } from './nodes/retained-log-index.ts';
@@ -38,7 +39,7 @@ import { AgentSession } from './session/agent-session.ts';
 import type { AgentStream } from './session/session-streams.ts';
 import { TimeSlicedQueue } from './time-sliced-queue.ts';
 
-type InventoryReport = Extract<AgentMessage, { t: 'images' | 'volumes' | 'retainedLogs' }>;
+type NodeReport = Extract<AgentMessage, { t: 'images' | 'volumes' | 'retainedLogs' | 'wake' | 'trials' }>;
 
 export interface DispatcherPorts extends ChangesStateInBatches {
   /** The node ID of this manager. */
@@ -72,6 +73,7 @@ export class Dispatcher {
   readonly retainedLogs = new RetainedLogIndex();
   readonly clones: CloneGuard;
   readonly contacts: RecentContacts;
+  readonly proxies: ReturnType<typeof createProxyFeed>;
   readonly leaseRequests = new Listeners<LeaseCall>();
   readonly #onSession = new Listeners<string>();
   #isLeading = false;
@@ -87,6 +89,7 @@ export class Dispatcher {
     });
     this.contacts = new RecentContacts(ports.clock);
     this.#usage = new UsageCache(ports.clock);
+    this.proxies = createProxyFeed(this.#usage.routes);
     this.#monitor = new NodeMonitor(ports, {
       timers: this.#timers,
       byNode: this.#sessions,
@@ -392,17 +395,19 @@ export class Dispatcher {
         recordExecEnd(this.#ports, session.nodeId, message);
         return;
       default:
-        this.#recordInventory(session.nodeId, message);
+        this.#record(session.nodeId, message);
     }
   }
 
-  #recordInventory(nodeId: string, report: InventoryReport): void {
+  #record(nodeId: string, report: NodeReport): void {
     if (report.t === 'images') {
       this.images.record(nodeId, report);
     } else if (report.t === 'volumes') {
       this.volumes.record(nodeId, report);
-    } else {
+    } else if (report.t === 'retainedLogs') {
       this.retainedLogs.record(nodeId, report);
+    } else {
+      this.proxies.emit(report);
     }
   }
 

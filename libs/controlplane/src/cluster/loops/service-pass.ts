@@ -1,4 +1,12 @@
-import { isLostTask, isRunSkipped, isSidecar, type Node, type Service, type Task } from '@skep/model';
+import {
+  isLostTask,
+  isRunSkipped,
+  isSidecar,
+  isSuspended,
+  type Node,
+  type Service,
+  type Task,
+} from '@skep/model';
 import {
   allocateService,
   quotaNodesOf,
@@ -128,7 +136,7 @@ export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
     if (createMax <= 0) {
       return;
     }
-    if (service === undefined || service.stopped !== undefined || isRunSkipped(service)) {
+    if (service === undefined || isSuspended(service) || isRunSkipped(service)) {
       work.setGrowth(serviceId, undefined);
       continue;
     }
@@ -157,7 +165,7 @@ export function runSlotPass(
   context: ServiceContext,
 ): boolean {
   const service = tx.get('service', serviceId);
-  if (service === undefined || service.stopped !== undefined || isRunSkipped(service)) {
+  if (service === undefined || isSuspended(service) || isRunSkipped(service)) {
     return false;
   }
   const progress = context.work.rollouts.get(serviceId);

@@ -9,6 +9,7 @@ import type {
 import type { NodeVolumes } from '../../cluster/broker/node-volumes.ts';
 import type { StreamChannel, StreamRequest } from '../../cluster/broker/stream-api.ts';
 import type { CredentialService } from '../../cluster/credentials/credential-service.ts';
+import type { ReadsProxies } from '../../cluster/dispatcher/nodes/proxy-feed.ts';
 import type { ReadsUsage } from '../../cluster/dispatcher/nodes/usage-cache.ts';
 import type { ImageResolver } from '../../cluster/images/image-resolver.ts';
 import type { ControlPlaneStatus } from '../../cluster/membership/manager-list.ts';
@@ -31,7 +32,7 @@ export interface ServerCertificate {
 }
 
 /** The interface of a manager's control plane to its edge (REST, WebSocket, history). */
-export interface ControlPlane extends ChangesState, WatchesState, ReadsUsage {
+export interface ControlPlane extends ChangesState, WatchesState, ReadsUsage, ReadsProxies {
   readonly nodeId: string;
 
   /** Resolves when this manager has loaded its state and joined Raft. There may be no leader yet. */

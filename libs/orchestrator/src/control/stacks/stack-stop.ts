@@ -48,7 +48,7 @@ export function startStack(tx: WriteTx, name: string): StackBatch {
     if (service.schedule !== undefined) {
       writeSchedule(tx, service, withNextTick(service.schedule, service.spec, tx.nowMs));
     }
-    tx.patch('service', service.id, { stopped: undefined, resumedAtMs: tx.nowMs });
+    tx.patch('service', service.id, { stopped: undefined, sleeping: undefined, resumedAtMs: tx.nowMs });
   });
 }
 

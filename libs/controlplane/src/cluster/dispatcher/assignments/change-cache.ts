@@ -3,6 +3,7 @@ import { isLostTask, sessionSupports, type Node, type Service, type Task } from 
 import { passesReadiness } from '@skep/model/readiness-check';
 import type { AssignmentChange } from '@skep/wire';
 
+import { taskRoleOf } from '@skep/model/staged-update';
 import { hostnamesOf } from './task-hostnames.ts';
 import { endpointTrafficOf } from './task-traffic.ts';
 import { toWireEndpoint, toWirePeer } from './wire-objects.ts';
@@ -42,6 +43,8 @@ export class ChangeCache {
   readonly #lostEndpoints = new Map<string, CacheEntry>();
   /** The endpoints for agents that accept `targets`. */
   readonly #targetedEndpoints = new Map<string, CacheEntry>();
+  /** The endpoints of tasks outside the live set of a staged update. */
+  readonly #withheldEndpoints = new Map<string, CacheEntry>();
   readonly #encoded = new Map<AssignmentChange | string, Uint8Array>();
 
   clear(): void {
@@ -50,6 +53,7 @@ export class ChangeCache {
     this.#plainEndpoints.clear();
     this.#lostEndpoints.clear();
     this.#targetedEndpoints.clear();
+    this.#withheldEndpoints.clear();
     this.#encoded.clear();
   }
 
@@ -67,6 +71,23 @@ export class ChangeCache {
 
   /** `id` is that of the endpoint, `node` that of the task, and `sessionLevel` that of the receiving agent. */
   endpoint(id: string, task: Task, context: EndpointContext): DesiredObject | undefined {
+    const desired = this.#endpoint(id, task, context);
+    const role = context.service && taskRoleOf(context.service, task);
+    if (role === undefined || desired?.change.kind !== 'endpoint') {
+      return desired;
+    }
+    const { change, fingerprint } = desired;
+    return memoize(this.#withheldEndpoints, `${id}/${String(context.sessionLevel)}`, [desired, role], () => {
+      const { isLost: _lost, isAwaitingPort: _awaiting, aliases: _ofLiveSet, ...value } = change.value;
+      const hasRole = value.isServing && sessionSupports(context.sessionLevel, 'trials');
+      return {
+        change: { ...change, value: { ...value, isServing: false, ...(hasRole ? { role } : {}) } },
+        fingerprint: `${fingerprint}|${role}`,
+      };
+    });
+  }
+
+  #endpoint(id: string, task: Task, context: EndpointContext): DesiredObject | undefined {
     const { service, networkId, sessionLevel } = context;
     if (!sessionSupports(sessionLevel, 'portReadiness')) {
       return this.#baseEndpoint(id, task, context);

@@ -18,6 +18,9 @@ import {
 import { domainRanksOf, servedRoutesOf, usersOfSecret } from '@skep/orchestrator';
 import { PROXY_ASSIGNMENT_ID, type WireFloatingIp, type WireProxy, type WireRoutes } from '@skep/wire';
 
+import { holdTimeoutMsOf } from '@skep/model/sleep';
+import { activeStageOf } from '@skep/model/staged-update';
+import { updateStrategyOf } from '@skep/model/update-strategy';
 import { consoleProxyKeyOf } from '../../ca/derived-keys.ts';
 import type { AssignmentView } from './assignment-view.ts';
 import type { DesiredObject } from './change-cache.ts';
@@ -189,8 +192,19 @@ function desiredServiceRoutes({ tx }: AssignmentView, service: Service): Desired
           routes,
           ranks: domainRanksOf(service),
           access: routeAccessOf(tx, service),
+          holdTimeoutMs: holdTimeoutMsOf(service),
+          trial: trialOf(service),
         }),
       );
+}
+
+function trialOf(service: Service): WireRoutes['trial'] {
+  const strategy = updateStrategyOf(service.spec);
+  const stage = activeStageOf(service);
+  return (
+    (strategy ?? stage) &&
+    defined({ specVersion: stage?.specVersion, weight: stage?.weight ?? 0, testHost: strategy?.testDomain })
+  );
 }
 
 function desiredUsers(secret: Secret): DesiredObject {
@@ -216,7 +230,7 @@ function toOlderRoutes(view: AssignmentView, { change, fingerprint }: DesiredObj
   return {
     change: {
       ...change,
-      value: defined<WireRoutes>({ ...change.value, routes, ranks: undefined, access: undefined }),
+      value: { id: change.value.id, createdAtMs: change.value.createdAtMs, routes },
     },
     fingerprint,
   };

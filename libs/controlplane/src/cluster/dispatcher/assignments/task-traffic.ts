@@ -14,12 +14,19 @@ import { portTargetOf, routeTargetOf, servedRoutesOf, tcpPortsOf, trafficSpecOf 
 import type { ReadTx, StoreEvent } from '@skep/store';
 import { targetKeyOf, type PortCheck, type WireEndpoint, type WireTarget } from '@skep/wire';
 
+import { sleepAfterMsOf } from '@skep/model/sleep';
+import { taskRoleOf } from '@skep/model/staged-update';
+import { updateStrategyOf } from '@skep/model/update-strategy';
 import { EVERYWHERE, ROUTED, ingressPortsOf, isLive, reachOf } from './wire-objects.ts';
 
 /** Whether a task belongs to a release that has not proved itself. A rollback restores one that has. */
 function isOnTrial({ lastGood, updateStatus }: Service, { specVersion }: Task): boolean {
   return lastGood !== undefined && specVersion > lastGood.specVersion && !isRollbackRollout({ updateStatus });
 }
+
+/** A held request or a canary's first one must not reach a task that does not listen yet, whatever the cluster's default is. */
+const needsPortCheck = ({ spec }: Service): boolean =>
+  (sleepAfterMsOf(spec) ?? updateStrategyOf(spec)) !== undefined;
 
 /** Returns the ports that a task's agent must watch. Undefined if the task gets no TCP traffic from outside. */
 export function portCheckOf(
@@ -28,7 +35,11 @@ export function portCheckOf(
   cluster: Pick<Cluster, 'portReadiness'> | undefined,
 ): PortCheck | undefined {
   const usesHostNetwork = task.spec.networks?.some(({ target }) => target === 'host') === true;
-  if (cluster?.portReadiness !== true || service === undefined || usesHostNetwork) {
+  if (
+    service === undefined ||
+    usesHostNetwork ||
+    !(cluster?.portReadiness === true || needsPortCheck(service))
+  ) {
     return undefined;
   }
   const spec = trafficSpecOf(service, task);
@@ -107,8 +118,10 @@ export function retargetedTasks(
     .flatMap((service) => (service === undefined ? [] : reachOf(service)))
     .some((reach) => reach === EVERYWHERE || reach === ROUTED);
   const tasks = isExposed ? tx.tasksByService(id).filter(isLive) : [];
-  const former = tasks.map((task) => before && targetsOf(task, before));
+  const viewOf = (task: Task, service: Service | undefined): unknown =>
+    service && [targetsOf(task, service), taskRoleOf(service, task)];
+  const former = tasks.map((task) => viewOf(task, before));
   return tasks
-    .filter((task, index) => !isDeepEqual(former[index], after && targetsOf(task, after)))
+    .filter((task, index) => !isDeepEqual(former[index], viewOf(task, after)))
     .map((task) => ({ kind: 'task', id: task.id }));
 }

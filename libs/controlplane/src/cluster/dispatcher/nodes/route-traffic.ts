@@ -106,6 +106,7 @@ export class RouteTrafficCache {
   readonly #nodes = new Map<string, NodeTraffic>();
   readonly #totals = new Map<string, Counts>();
   readonly #latencyTotals = new Map<string, LatencyHistogram>();
+  readonly #requestedMs = new Map<string, number>();
 
   record(nodeId: string, sample: RouteSample): void {
     if (sample.routes === undefined) {
@@ -135,6 +136,11 @@ export class RouteTrafficCache {
         .filter(([id, earlier]) => isReset(metrics.get(id) ?? {}, earlier))
         .map(([id]) => id),
     );
+    for (const [id, { openRequests = 0 }] of metrics) {
+      if (openRequests > 0 || rates?.has(id) === true) {
+        setTotal(this.#requestedMs, id, sample.receivedMs);
+      }
+    }
     const latencyRates = rates && this.#countLatency(sample, seconds);
     this.#nodes.set(nodeId, { sample, metrics, rates, latencyRates, restarted, outcomes });
   }
@@ -147,6 +153,16 @@ export class RouteTrafficCache {
     this.#nodes.clear();
     this.#totals.clear();
     this.#latencyTotals.clear();
+    this.#requestedMs.clear();
+  }
+
+  /** Returns when a report last showed new or open requests for a route, by the monotonic clock. */
+  lastRequestMs(routeId: string): number | undefined {
+    return this.#requestedMs.get(routeId);
+  }
+
+  lastReportMs(nodeId: string): number | undefined {
+    return this.#nodes.get(nodeId)?.sample.receivedMs;
   }
 
   /** Returns undefined unless a proxy has reported twice, and recently. */

@@ -65,7 +65,7 @@ interface Sample {
  */
 export class UsageCache implements UsageView {
   readonly #samples = new Map<string, { readonly last: Sample; readonly before: Sample | undefined }>();
-  readonly #routes = new RouteTrafficCache();
+  readonly routes = new RouteTrafficCache();
   readonly #clock: Clock;
   #taskCount = 0;
 
@@ -91,7 +91,7 @@ export class UsageCache implements UsageView {
     const host = unpackMetrics(HOST_METRICS, report.host);
     const times = { atMs: this.#clock.nowMs(), receivedMs: this.#clock.monotonicMs(), everyMs };
     this.#samples.set(nodeId, { last: { ...times, host, report, rows: undefined }, before });
-    this.#routes.record(nodeId, {
+    this.routes.record(nodeId, {
       ...times,
       atSeconds: host.atSeconds ?? 0,
       routes: report.routes,
@@ -103,12 +103,12 @@ export class UsageCache implements UsageView {
   forget(nodeId: string): void {
     this.#taskCount -= this.#samples.get(nodeId)?.last.report.taskIds.length ?? 0;
     this.#samples.delete(nodeId);
-    this.#routes.forget(nodeId);
+    this.routes.forget(nodeId);
   }
 
   clear(): void {
     this.#samples.clear();
-    this.#routes.clear();
+    this.routes.clear();
     this.#taskCount = 0;
   }
 
@@ -128,11 +128,11 @@ export class UsageCache implements UsageView {
   }
 
   route(routeId: string): RouteTraffic | undefined {
-    return this.#routes.route(routeId, this.#clock.monotonicMs());
+    return this.routes.route(routeId, this.#clock.monotonicMs());
   }
 
   requests(nodeId: string, routeIds: readonly string[]): NodeRequests | undefined {
-    return this.#routes.requests(nodeId, routeIds);
+    return this.routes.requests(nodeId, routeIds);
   }
 
   denials(nodeId: string): readonly WireDenial[] | undefined {

@@ -1,0 +1,1 @@
+export { CanaryController, type CanaryPorts } from './canary-controller.ts';

@@ -1,0 +1,1 @@
+export { SleepController, type SleepPorts } from './sleep-controller.ts';
