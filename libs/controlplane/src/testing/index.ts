@@ -8,3 +8,4 @@ export { encryptBackup } from '../features/backups/format/backup-file.ts';
 export { MockProvider } from './mock-provider.ts';
 export { DevVault } from './dev-vault.ts';
 export { fetchProgram } from './test-programs.ts';
+export { GiteaServer, type GiteaUser } from './gitea-server.ts';
