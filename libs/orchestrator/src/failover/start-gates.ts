@@ -8,6 +8,7 @@ import {
   type Task,
   type TaskReason,
 } from '@skep/model';
+import { taskRoleOf } from '@skep/model/staged-update';
 import type { ReadTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
@@ -85,7 +86,10 @@ export function placementGate(tx: ReadTx, service: Service): (task: Task) => Exp
   const isReturning = (other: Task): boolean =>
     isLostTask(other) && tx.get('node', other.nodeId ?? '')?.status.state === 'ready';
   return (task) => {
-    const original = task.slot === 0 ? undefined : tx.tasksBySlot(service.id, task.slot).find(isReturning);
+    // Each set of a staged update has its own slots.
+    const isOriginal = (other: Task): boolean =>
+      isReturning(other) && taskRoleOf(service, other) === taskRoleOf(service, task);
+    const original = task.slot === 0 ? undefined : tx.tasksBySlot(service.id, task.slot).find(isOriginal);
     if (original !== undefined) {
       return waiting({ code: 'sched.adoption', params: { node: nodeTitle(tx, original.nodeId ?? '') } });
     }

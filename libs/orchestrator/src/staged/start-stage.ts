@@ -6,7 +6,7 @@ import type { WriteTx } from '@skep/store';
 
 import { replicasIn } from '../tasks/autoscale-policy.ts';
 import { fallbackOf } from '../tasks/good-revision.ts';
-import { isAvailable } from '../tasks/slot.ts';
+import { isAvailable, isNodeReachable } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 
 /**
@@ -58,14 +58,16 @@ export function withSwitchBack(tx: WriteTx, before: Service, after: Service): Se
   if (stage?.specVersion !== before.specVersion || activeStageOf(before) !== undefined) {
     return after;
   }
-  const slots = tx
+  const kept = tx
     .tasksByService(before.id)
     .filter((task) => taskRoleOf(before, task) === 'spare' && task.desiredState === 'running')
-    .filter((task) => isAvailable(task) && isTaskCurrent(after, task))
-    .map(({ slot }) => slot);
-  if (slots.length === 0) {
+    .filter((task) => isAvailable(task) && isTaskCurrent(after, task));
+  if (kept.length === 0) {
     return after;
   }
+  const slots = kept
+    .filter(({ nodeId = '' }) => isNodeReachable(tx.get('node', nodeId)))
+    .map(({ slot }) => slot);
   const { spec, specVersion } = after;
   const { keepUntilMs: _ended, ...rest } = stage;
   return new Set(slots).size < replicasIn(spec)
