@@ -309,7 +309,12 @@ export class FakeManager implements ControlPlane {
   }
 
   proxies(): ReturnType<ControlPlane['proxies']> {
-    return { lastRequestMs: () => undefined, lastReportMs: () => undefined, onReport: () => () => undefined };
+    return {
+      lastRequestMs: () => undefined,
+      firstReportMs: () => undefined,
+      lastReportMs: () => undefined,
+      onReport: () => () => undefined,
+    };
   }
 
   usage(): UsageView {

@@ -25,6 +25,8 @@ import { hasSleepLabel, routeIdsOf, type SleepGroup } from './sleep-groups.ts';
 const MEMBERS_MAX = 100;
 /** A node that has been down for this long is assumed to get no requests. */
 const DOWN_NODE_MS = 900_000;
+/** A node sends a report within this time after it has connected. */
+const FIRST_REPORT_MS = 5000;
 /** The deployment of a service gets its result at the end of the monitor period. */
 const RESULT_MS = 2000;
 
@@ -32,6 +34,8 @@ const RESULT_MS = 2000;
 export interface ProxyActivity {
   /** The time of the latest report in which a route had new or open requests. */
   lastRequestMs(routeId: string): number | undefined;
+  /** The requests of a node before this report are unknown. */
+  firstReportMs(nodeId: string): number | undefined;
   lastReportMs(nodeId: string): number | undefined;
 }
 
@@ -46,15 +50,21 @@ const proxyNodesOf = (tx: ReadTx): Node[] =>
     .list('node')
     .filter((node) => isProxyNode(proxySettingsOf(tx.cluster()), node) && supports(node, 'ingressProxy'));
 
-/** Returns the time until which the requests of all proxies are known. */
-export function reportedUntilMs(tx: ReadTx, activity: ProxyActivity, nowMs: number): number {
+function servingProxiesOf(tx: ReadTx, nowMs: number): Node[] {
   const isGone = ({ status }: Node): boolean =>
     status.state === 'down' && nowMs - (status.sinceMs ?? nowMs) > DOWN_NODE_MS;
-  const times = proxyNodesOf(tx)
-    .filter((node) => mayServeRequests(node) && !isGone(node))
-    .map(
-      (node) => (supports(node, 'heldRequests') ? activity.lastReportMs(node.id) : undefined) ?? -Infinity,
-    );
+  return proxyNodesOf(tx).filter((node) => mayServeRequests(node) && !isGone(node));
+}
+
+/** Returns the time until which the requests of all proxies are known. An old report of a node that was cut off proves nothing. */
+export function reportedUntilMs(tx: ReadTx, activity: ProxyActivity, nowMs: number): number {
+  const isReporting = ({ status }: Node): boolean =>
+    status.state === 'ready' && Math.abs(nowMs - (status.sinceMs ?? -Infinity)) >= FIRST_REPORT_MS;
+  const times = servingProxiesOf(tx, nowMs).map(
+    (node) =>
+      (supports(node, 'heldRequests') && isReporting(node) ? activity.lastReportMs(node.id) : undefined) ??
+      -Infinity,
+  );
   return times.length === 0 ? -Infinity : Math.min(...times);
 }
 
@@ -136,6 +146,16 @@ export type SleepDecision =
   /** The idle time starts again. */
   | { readonly type: 'busy' };
 
+/** Whether the reports of all proxies cover the idle time. */
+function isIdleFor(idleMs: number, quietSinceMs: number, input: SleepInput): boolean {
+  const { tx, activity, nowMs } = input;
+  const startMs = input.reportedUntilMs() - idleMs;
+  return (
+    quietSinceMs <= startMs &&
+    servingProxiesOf(tx, nowMs).every(({ id }) => (activity.firstReportMs(id) ?? Infinity) <= startMs)
+  );
+}
+
 export function decideSleep(input: SleepInput): SleepDecision | undefined {
   const { tx, group, activity, sinceMs, nowMs } = input;
   const { members } = group;
@@ -155,7 +175,7 @@ export function decideSleep(input: SleepInput): SleepDecision | undefined {
   // Only the proxy of a sleeping service holds a request, so each domain must belong to one.
   const routed = members.filter((service) => routeIdsOf(service).length > 0);
   const canWake = routed.length > 0 && routed.every((service) => services.includes(service));
-  const isIdle = canWake && input.reportedUntilMs() - Math.max(sinceMs, requestMs) >= idleMs;
+  const isIdle = canWake && isIdleFor(idleMs, Math.max(sinceMs, requestMs), input);
   return isIdle && members.length <= MEMBERS_MAX && services.every((service) => isSettled(tx, service, nowMs))
     ? { type: 'sleep', services, idleMs }
     : undefined;

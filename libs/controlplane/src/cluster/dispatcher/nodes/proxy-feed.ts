@@ -16,6 +16,7 @@ export function createProxyFeed(activity: ProxyActivity): ProxyFeed & { emit(rep
   const listeners = new Listeners<ProxyReport>();
   return {
     lastRequestMs: (routeId) => activity.lastRequestMs(routeId),
+    firstReportMs: (nodeId) => activity.firstReportMs(nodeId),
     lastReportMs: (nodeId) => activity.lastReportMs(nodeId),
     onReport: (callback) => listeners.add(callback),
     emit: (report) => listeners.emit(report),

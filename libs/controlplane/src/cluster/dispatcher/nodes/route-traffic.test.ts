@@ -110,3 +110,11 @@ test('a route is failing after three server errors in a row, until a request suc
   });
   expect(failing).toEqual([undefined, undefined, undefined, 20_000, 20_000, undefined]);
 });
+
+test('the requests of a node are known from its first report, and again after its reboot', () => {
+  const cache = new RouteTrafficCache();
+  [50, 60].forEach((atSeconds) => report(cache, 'a', atSeconds));
+  expect([cache.firstReportMs('a'), cache.firstReportMs('b')]).toEqual([50_000, undefined]);
+  report(cache, 'a', 5);
+  expect(cache.firstReportMs('a')).toBe(5000);
+});

@@ -51,6 +51,8 @@ export interface RouteSample {
 
 interface NodeTraffic {
   readonly sample: RouteSample;
+  /** When the last sample without rates was received. */
+  readonly firstMs: number;
   readonly metrics: ReadonlyMap<string, RouteMetrics>;
   /** The routes with requests since the previous sample. Absent after the first one. */
   readonly rates: ReadonlyMap<string, Counts> | undefined;
@@ -136,13 +138,18 @@ export class RouteTrafficCache {
         .filter(([id, earlier]) => isReset(metrics.get(id) ?? {}, earlier))
         .map(([id]) => id),
     );
-    for (const [id, { openRequests = 0 }] of metrics) {
-      if (openRequests > 0 || rates?.has(id) === true) {
-        setTotal(this.#requestedMs, id, sample.receivedMs);
+    const latencyRates = rates && this.#countLatency(sample, seconds);
+    const firstMs = (rates && before?.firstMs) ?? sample.receivedMs;
+    this.#store(nodeId, { sample, firstMs, metrics, rates, latencyRates, restarted, outcomes });
+  }
+
+  #store(nodeId: string, traffic: NodeTraffic): void {
+    this.#nodes.set(nodeId, traffic);
+    for (const [id, { openRequests = 0 }] of traffic.metrics) {
+      if (openRequests > 0 || traffic.rates?.has(id) === true) {
+        setTotal(this.#requestedMs, id, traffic.sample.receivedMs);
       }
     }
-    const latencyRates = rates && this.#countLatency(sample, seconds);
-    this.#nodes.set(nodeId, { sample, metrics, rates, latencyRates, restarted, outcomes });
   }
 
   forget(nodeId: string): void {
@@ -159,6 +166,10 @@ export class RouteTrafficCache {
   /** Returns when a report last showed new or open requests for a route, by the monotonic clock. */
   lastRequestMs(routeId: string): number | undefined {
     return this.#requestedMs.get(routeId);
+  }
+
+  firstReportMs(nodeId: string): number | undefined {
+    return this.#nodes.get(nodeId)?.firstMs;
   }
 
   lastReportMs(nodeId: string): number | undefined {
