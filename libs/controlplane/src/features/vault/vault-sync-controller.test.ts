@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { SwarmError } from '@skep/kernel';
 import type { Service, ServiceSpec } from '@skep/model';
 import { createPayload } from '@skep/orchestrator/control/payload';
+import { storeVaultValue } from '@skep/orchestrator/control/secret-sources';
 import { createService, rollbackService } from '@skep/orchestrator/control/service';
 
 import { ControllerLoop } from '../../consensus/leadership/controller.ts';
@@ -112,4 +113,26 @@ test('an outage costs one request per check, and is reported until it ends', asy
   expect([leader.read.mock.calls.length, check()?.error?.message]).toEqual([1, 'sealed']);
   await leader.change('1');
   expect(check()).toMatchObject({ error: undefined });
+});
+
+test('a new leader updates no service with a part of the values that changed together', async () => {
+  leader.loop.stop();
+  leader.value = '2';
+  leader.run((tx) => storeVaultValue(tx, tx.byName('secret', 'a')!, Buffer.from('2'), leader));
+  leader.read.mockRejectedValueOnce(new SwarmError('unavailable', 'sealed'));
+  leader.loop.start();
+  await leader.passAsync(5000);
+  expect(leader.values()).toBe('1,1');
+  await leader.change('2');
+  expect(leader.values()).toBe('2,2');
+});
+
+test('an outage does not delay the values of a complete check', async () => {
+  await leader.change('2');
+  await leader.change('3');
+  leader.read.mockRejectedValue(new SwarmError('unavailable', 'sealed'));
+  await leader.change('3');
+  leader.finishUpdate();
+  await leader.passAsync(3000);
+  expect(leader.values()).toBe('3,3');
 });

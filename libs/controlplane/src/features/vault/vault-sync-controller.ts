@@ -26,12 +26,17 @@ export interface VaultSyncPorts extends ChangesState, ControllerPorts {
   readonly newId: () => string;
 }
 
+/** `outage` and `failedWrite` can pass. A lasting error, such as a missing key, must not delay the other secrets. */
+type Outcome = 'unchanged' | 'stored' | 'outage' | 'failedWrite';
+
 interface ProjectState {
   /** The monotonic time at which the last check ended. */
   checkedAtMs?: number;
   keptAliveAtMs?: number;
   /** The settings and secrets of the last check. A change of them makes the next one due. */
   subject?: string;
+  /** Whether the stored values are known to include all that changed together. */
+  isComplete?: boolean;
   running?: Promise<void> | undefined;
 }
 
@@ -64,7 +69,7 @@ export class VaultSyncController implements Controller {
     for (const project of new Set([...byProject.keys(), ...connected.map(({ name }) => name)])) {
       const state = this.#stateOf(project);
       // Updates wait for a complete check, so that a service gets all values that changed together.
-      if (state.running === undefined && state.checkedAtMs !== undefined && byProject.has(project)) {
+      if (state.running === undefined && state.isComplete === true && byProject.has(project)) {
         await this.#updateFollowers(project);
       }
       this.#startIfDue(project, state, byProject.get(project) ?? []);
@@ -106,7 +111,7 @@ export class VaultSyncController implements Controller {
   }
 
   #start(project: string, state: ProjectState): Promise<void> {
-    state.running = this.#check(project).finally(() => {
+    state.running = this.#check(project, state).finally(() => {
       state.running = undefined;
       state.checkedAtMs = this.#ports.clock.monotonicMs();
       this.#term.wake();
@@ -115,9 +120,10 @@ export class VaultSyncController implements Controller {
   }
 
   /** Reads each path once. It never throws. */
-  async #check(project: string): Promise<void> {
+  async #check(project: string, state: ProjectState): Promise<void> {
     const secrets = this.#ports.view(vaultSecrets).filter((each) => each.project === project);
     let outage: Promise<VaultValues> | undefined;
+    const outcomes = new Set<Outcome>();
     for (const [path, readers] of Map.groupBy(secrets, (each) => each.path)) {
       const values = outage ?? this.#ports.vault.read(project, path);
       // Each further request would wait for its own timeout.
@@ -130,26 +136,35 @@ export class VaultSyncController implements Controller {
         outage = values;
       }
       for (const reader of readers) {
-        await this.#apply(reader, values);
+        outcomes.add(await this.#apply(reader, values));
       }
     }
+    // An outage leaves the values as complete as they were, unless the check has written a part of them.
+    const isPartial = outcomes.has('failedWrite') || (outcomes.has('outage') && outcomes.has('stored'));
+    state.isComplete = !isPartial && (state.isComplete === true || !outcomes.has('outage'));
   }
 
-  async #apply(reader: VaultSecret, values: Promise<VaultValues>): Promise<void> {
+  async #apply(reader: VaultSecret, values: Promise<VaultValues>): Promise<Outcome> {
     const { name } = reader.secret.spec;
     let error: VaultCheck['error'];
+    let outcome: Outcome = 'unchanged';
     try {
       const data = vaultValueOf(await values, reader);
       if (!isDeepEqual(data, reader.secret.data)) {
+        outcome = 'stored';
         await this.#store(reader.secret, data);
       }
     } catch (cause) {
       if (this.#term.signal.aborted || isSwarmError(cause, 'version_conflict')) {
-        return;
+        return 'failedWrite';
+      }
+      if (isSwarmError(cause, 'unavailable')) {
+        outcome = outcome === 'stored' ? 'failedWrite' : 'outage';
       }
       error = this.#errorOf(cause, this.#checks.get(name)?.error, { secret: name });
     }
     this.#checks.set(name, { checkedAtMs: this.#ports.clock.nowMs(), error });
+    return outcome;
   }
 
   #errorOf(cause: unknown, previous: VaultCheck['error'], fields: object): NonNullable<VaultCheck['error']> {
