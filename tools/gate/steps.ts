@@ -119,6 +119,9 @@ const SEEDS = {
   ca: { from: 3, test: 0, full: 2, soak: 500 },
   releases: { from: 7, test: 3, full: 16, soak: 1000 },
   readiness: { from: 3, test: 0, full: 8, soak: 500 },
+  canary: { from: 3, test: 0, full: 8, soak: 500 },
+  sleep: { from: 3, test: 0, full: 4, soak: 500 },
+  vault: { from: 3, test: 0, full: 2, soak: 500 },
   combined: { from: 9, test: 3, full: 8, soak: 500 },
 };
 

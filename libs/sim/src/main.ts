@@ -32,6 +32,9 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 pools: an ingress network that grows and changes its subnets;
                 moves: a stack that moves between projects;
                 quotas: concurrent changes in a project with a quota;
+                canary: canary and blue-green updates;
+                sleep: a stack that sleeps while it is idle;
+                vault: secrets that follow values in Vault;
                 combined: a random subset of all features, with availability checks
                 (default: all)
   --seed N      run one seed, and print its scenario and result

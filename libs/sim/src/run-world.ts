@@ -6,6 +6,7 @@ import { combinedExtensions } from './combined/combined-world.ts';
 import { OutageExtension, drawOutageScenario } from './alerts/outage-extension.ts';
 import { AuditExtension } from './audit/audit-extension.ts';
 import { CA_EXTENSIONS, drawCaScenario } from './ca-rotation/ca-rotation-world.ts';
+import { canaryExtensions } from './canary/canary-world.ts';
 import { CONTROLLER_EXTENSIONS, drawControllersScenario } from './controllers/controllers-world.ts';
 import { isRaftPlant, type PLANTS, type Plant } from './core/plants.ts';
 import { FloatingIpExtension } from './floating-ip/floating-ip-extension.ts';
@@ -13,6 +14,7 @@ import { drawLeaseScenario, leaseExtensions } from './leases/leases-world.ts';
 import { ONE_OFF_EXTENSIONS, drawOneOffScenario } from './one-off/one-off-world.ts';
 import { POOL_EXTENSIONS } from './pools/pools-world.ts';
 import { PRE_START_EXTENSIONS } from './pre-start/pre-start-world.ts';
+import { drawProxyScenario } from './proxy/proxy-scenario.ts';
 import { QUOTA_EXTENSIONS } from './quotas/quotas-world.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
@@ -25,6 +27,7 @@ import {
 import { drawReplicationScenario, replicationExtensions } from './replication/replication-world.ts';
 import { SCHEDULE_EXTENSIONS, drawSchedulesScenario } from './schedules/schedules-world.ts';
 import { SIDECAR_EXTENSIONS } from './sidecars/sidecars-world.ts';
+import { drawSleepScenario, sleepExtensions } from './sleep/sleep-world.ts';
 import { SsoExtension } from './sso/sso-extension.ts';
 import { RollbackExtension } from './stacks/rollback-extension.ts';
 import { STACK_EXTENSIONS, drawStacksScenario } from './stacks/stacks-world.ts';
@@ -33,6 +36,7 @@ import { storageExtensions } from './storage/storage-world.ts';
 import { drawSwarmScenario, type SwarmScenario } from './swarm/swarm-scenario.ts';
 import { SwarmWorld, type SwarmRun, type Extensions } from './swarm/swarm-world.ts';
 import { SERVICE_EXTENSIONS } from './swarm/workload.ts';
+import { VaultExtension } from './vault/vault-extension.ts';
 
 export type World = keyof typeof PLANTS;
 
@@ -94,6 +98,11 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   })),
   leases: cluster('leases', drawLeaseScenario, leaseExtensions),
   replication: cluster('replication', drawReplicationScenario, replicationExtensions),
+  canary: cluster('canary', drawProxyScenario, canaryExtensions),
+  sleep: cluster('sleep', drawSleepScenario, sleepExtensions),
+  vault: cluster('vault', drawControllersScenario, () => ({
+    vault: (context) => new VaultExtension(context),
+  })),
   combined: cluster('combined', drawCombinedScenario, combinedExtensions),
 };
 

@@ -30,6 +30,9 @@ const SEEDS: Readonly<Record<World, number>> = {
   moves: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   quotas: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   pools: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
+  canary: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
+  sleep: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
+  vault: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   combined: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
 };
 const TIMEOUT_MS = 600_000;
@@ -74,6 +77,9 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   moves: { stackMoves: 0, abortedStackMoves: 0 },
   quotas: { admitted: 3, atLimit: 1 },
   pools: { addedSubnets: 3, removedSubnets: 1 },
+  canary: { canarySteps: 1, switches: 1, canaryAborts: 0, healthyStops: 5 },
+  sleep: { sleeps: 1, wakes: 1, heldRequests: 1, servedRequests: 1 },
+  vault: { leaders: 1, vaultRotations: 3, vaultRollouts: 2, vaultFailures: 0 },
   combined: {
     singleFaults: 0,
     healthyStops: 5,

@@ -11,6 +11,8 @@ export class SlotExclusivityChecker {
   readonly #startFirst = new Set<string>();
   /** Tasks that kept serving on a drained node while their replacement started. */
   readonly #handedOver = new Set<string>();
+  /** The versions that have been on trial, by service. */
+  readonly #staged = new Map<string, Set<number>>();
   readonly #running = new Map<string, Set<string>>();
   readonly #tasks = new Map<string, Task>();
 
@@ -19,13 +21,31 @@ export class SlotExclusivityChecker {
       if (event.kind === 'node' && event.new?.status.state !== 'ready') {
         tx.tasksByNode(event.id).forEach(({ id }) => this.#lost.add(id));
       }
-      if (event.kind === 'service' && event.new !== undefined && isStartFirst(event.new)) {
-        this.#startFirst.add(event.id);
+      if (event.kind === 'service' && event.new !== undefined) {
+        this.#trackService(event.new);
       }
       if (event.kind === 'task' && event.new !== undefined) {
         this.#track(tx, event.new);
       }
     }
+  }
+
+  #trackService(service: Service): void {
+    const { id, stagedUpdate } = service;
+    if (isStartFirst(service)) {
+      this.#startFirst.add(id);
+    }
+    if (stagedUpdate !== undefined) {
+      this.#staged.set(id, (this.#staged.get(id) ?? new Set<number>()).add(stagedUpdate.specVersion));
+    }
+  }
+
+  /** The revisions before, on and after a trial have separate slots. */
+  #isInOtherSet(task: Task, otherId: string): boolean {
+    const other = this.#tasks.get(otherId) ?? task;
+    return [...(this.#staged.get(task.serviceId) ?? [])].some(
+      (version) => Math.sign(task.specVersion - version) !== Math.sign(other.specVersion - version),
+    );
   }
 
   #track(tx: ReadTx, task: Task): void {
@@ -51,7 +71,9 @@ export class SlotExclusivityChecker {
     const key = keyOf(task);
     const running = this.#running.get(key) ?? new Set();
     this.#running.set(key, running);
-    const others = [...running].filter((id) => !this.#isExempt(id) && id !== task.replaces);
+    const others = [...running].filter(
+      (id) => !this.#isExempt(id) && id !== task.replaces && !this.#isInOtherSet(task, id),
+    );
     const othersMax = this.#startFirst.has(task.serviceId) ? this.#surgeOf([taskId, ...others]) : 0;
     if (others.length > othersMax && !this.#isExempt(taskId)) {
       throw new Violation(

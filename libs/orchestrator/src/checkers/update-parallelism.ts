@@ -7,6 +7,7 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
+import { activeStageOf, taskRoleOf } from '@skep/model/staged-update';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { isActive } from '../tasks/slot.ts';
@@ -104,7 +105,7 @@ export class UpdateParallelismChecker {
         (task) =>
           isActive(task) && task.specVersion > after.specVersion && task.targetTaskId === after.targetTaskId,
       );
-    if (replacement === undefined) {
+    if (replacement === undefined || isStagedStop(tx, after)) {
       return;
     }
     const rollout = this.#rollouts.get(after.serviceId)?.get(replacement.specVersion);
@@ -130,6 +131,12 @@ export class UpdateParallelismChecker {
       );
     }
   }
+}
+
+/** A staged update takes no slot out of service: it stops only tasks outside the live set. */
+function isStagedStop(tx: ReadTx, task: Task): boolean {
+  const service = tx.get('service', task.serviceId);
+  return service !== undefined && (activeStageOf(service) ?? taskRoleOf(service, task)) !== undefined;
 }
 
 function limitOf({ spec, updateStatus }: Service): number {

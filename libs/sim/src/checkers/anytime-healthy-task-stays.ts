@@ -118,7 +118,9 @@ export class AnytimeHealthyTaskStays {
     if (task.targetTaskId !== undefined && !isKept(tx.get('task', task.targetTaskId))) {
       return 'justified';
     }
-    const slot = [...this.#tasks.values()].filter((each) => slotOf(each.task) === slotOf(task));
+    const slot = [...this.#tasks.values()].filter(
+      (each) => slotOf(each.task) === slotOf(task) && this.#rollouts.canReplace(task, each.task),
+    );
     const substitute = slot.find((each) => each !== tracked && isServing(tx, each));
     if (substitute === undefined) {
       return new Violation(

@@ -2,16 +2,26 @@ import {
   isLostTask,
   isRunSkipped,
   isServingTask,
+  isSuspended,
   isTransferActive,
   type Service,
   type Task,
 } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
-import { allowsNode } from './rollout-stops.ts';
+import { allowsNode, isInSameSet } from './rollout-stops.ts';
 
-const replicasOf = (service: Service | undefined): number =>
+const replicasOf = (service: Pick<Service, 'spec'> | undefined): number =>
   service?.spec.mode.type === 'replicated' ? service.spec.mode.replicas : 0;
+
+/** During a staged update, the live set has the count of the last good revision if that is higher. */
+function isScaledDown(before: Service | undefined, after: Service | undefined): boolean {
+  const isStaged = before?.stagedUpdate !== undefined;
+  return (
+    replicasOf(after) < replicasOf(before) ||
+    (isStaged && replicasOf(after?.lastGood ?? after) < replicasOf(before.lastGood ?? before))
+  );
+}
 
 /**
  * Tracks the tasks that users have asked to stop, directly or through a policy. A request stays valid after the user has
@@ -33,18 +43,22 @@ export class RequestedStops {
       const isSurplus =
         event.kind === 'task' &&
         (event.new?.slot ?? 0) > replicasOf(tx.get('service', event.new?.serviceId ?? ''));
-      if (isSurplus || (event.kind === 'service' && replicasOf(event.new) < replicasOf(event.old))) {
+      if (isSurplus || (event.kind === 'service' && isScaledDown(event.old, event.new))) {
         tasks.forEach(({ id }) => this.#scaledDown.add(id));
       }
     }
   }
 
   /** Call it with the state in which the stop is committed. */
-  covers(tx: ReadTx, { id, serviceId, slot }: Task): boolean {
+  covers(tx: ReadTx, task: Task): boolean {
+    const { id, serviceId, slot } = task;
+    const service = tx.get('service', serviceId);
     return (
       this.#taskIds.has(id) ||
       (this.#scaledDown.has(id) &&
-        tx.tasksBySlot(serviceId, slot).every(({ desiredState }) => desiredState === 'remove'))
+        tx
+          .tasksBySlot(serviceId, slot)
+          .every((other) => other.desiredState === 'remove' || !isInSameSet(service, other, task)))
     );
   }
 }
@@ -70,7 +84,7 @@ function isStopRequested(tx: ReadTx, task: Task): boolean {
   if (
     service === undefined ||
     service.pendingDelete === true ||
-    service.stopped !== undefined ||
+    isSuspended(service) ||
     isRunSkipped(service)
   ) {
     return true;

@@ -8,6 +8,7 @@ import {
   type Task,
 } from '@skep/model';
 import { isReadyTask } from '@skep/model/readiness-check';
+import { activeStageOf, liveTasksOf, taskRoleOf } from '@skep/model/staged-update';
 import type { WriteTx } from '@skep/store';
 
 import type { SimContainer } from '../swarm/sim-engine.ts';
@@ -24,6 +25,10 @@ export function allowsNode({ task }: ServiceSpec, nodeId: string | undefined): b
     (constraint) => constraint.includes('==') === (constraint.split('=').at(-1)?.trim() === nodeId),
   );
 }
+
+/** A staged update has up to three sets of tasks, each with its own slots. */
+export const isInSameSet = (service: Service | undefined, a: Task, b: Task): boolean =>
+  service === undefined || taskRoleOf(service, a) === taskRoleOf(service, b);
 
 /** Whether the policy, a volume or a label forbids that an old task and its replacement overlap. */
 export function mustStopFirst({ spec, updateStatus }: Service): boolean {
@@ -64,8 +69,16 @@ export class RolloutStops {
     );
   }
 
+  /** Whether another task of its slot can replace a task that has just been stopped. */
+  canReplace(stopped: Task, other: Task): boolean {
+    return isInSameSet(this.#viewOf(stopped)?.service, stopped, other);
+  }
+
   covers(stopped: Task): boolean {
     const view = this.#viewOf(stopped);
+    if (view !== undefined && taskRoleOf(view.service, stopped) === 'spare') {
+      return isSpareUnneeded(stopped, view);
+    }
     if (view === undefined || !this.isOutdated(stopped)) {
       return false;
     }
@@ -75,7 +88,11 @@ export class RolloutStops {
     if (state !== 'running' || (readiness === 'failing' && isOfFailedRelease(stopped, service))) {
       return true;
     }
-    const replacements = tasks.filter(
+    // Until the switch, a task on trial replaces nothing.
+    if (activeStageOf(service) !== undefined) {
+      return false;
+    }
+    const replacements = liveTasksOf(service, tasks).filter(
       (task) => task.id !== stopped.id && this.#prepared.has(task.id) && isOfCurrentSpec(task, service),
     );
     if (service.spec.mode.type === 'global' && !allowsNode(service.spec, stopped.nodeId)) {
@@ -91,6 +108,16 @@ export class RolloutStops {
   #viewOf({ updatedAtMs, serviceId }: Task): ServiceView | undefined {
     return this.#passes.get(updatedAtMs)?.find(({ service }) => service.id === serviceId);
   }
+}
+
+/** A spare task stays during the keep period, and while no live task serves. */
+function isSpareUnneeded(stopped: Task, { service, tasks }: ServiceView): boolean {
+  const { specVersion, keepUntilMs = 0 } = service.stagedUpdate ?? {};
+  const isKept = specVersion === service.specVersion && stopped.updatedAtMs < keepUntilMs;
+  const before = tasks.find(({ id }) => id === stopped.id);
+  // A task that was lost before it became a spare one has been replaced.
+  const isServing = before?.status.state === 'running' && before.desiredState === 'running';
+  return !isServing || (!isKept && liveTasksOf(service, tasks).some(isReadyTask));
 }
 
 const isOfCurrentSpec = (task: Task, { spec }: Service): boolean =>

@@ -5,7 +5,6 @@ import {
   rollbackTarget,
   type NodeDescription,
 } from '@skep/model';
-import { updateNode } from '@skep/orchestrator/control/node';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
   removeService,
@@ -22,6 +21,7 @@ import type { Problem } from '../swarm/convergence.ts';
 import type { Command } from '../swarm/requests.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
 import type { ExtensionContext } from '../swarm/swarm-world.ts';
+import { send, setAvailability, temporarily, type Steps } from '../swarm/user-steps.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
 import { ReleaseChecker, hasPassedMonitor } from './release-checker.ts';
 import { plantedLoopTx } from './release-plants.ts';
@@ -30,9 +30,6 @@ import { deploy, drawApp, drawGoodRelease, drawRelease, migrationOf, tagOf } fro
 const NAMES = ['Mail', 'Forum', 'Wiki'];
 /** How many checks in a row must find all replicas. They span more than a monitor period and a restart. */
 const STABLE_CHECKS = 8;
-
-/** The steps of the liveness phase. Each yields what it still waits for. */
-type Steps = Generator<Problem, undefined>;
 
 /** Users deploy good and bad releases, and roll back, pause, resume, scale, drain, stop and start in between. */
 export class ReleasesExtension implements WorldExtension {
@@ -91,23 +88,11 @@ export class ReleasesExtension implements WorldExtension {
   }
 
   #drawOperation({ app, live }: ReleaseChecker): Command {
-    const { random, world } = this.#context;
+    const { random } = this.#context;
     const service = app.name;
     const replicas = app.kind === 'replicated' ? 1 + random.nextInt(4) : 1;
     const spec = random.pick([undefined, ...live]);
     const node = random.pick(this.#nodeIds);
-    const setAvailability =
-      (availability: 'drain' | 'active'): Command =>
-      (tx) => {
-        const found = tx.get('node', node);
-        return found && updateNode(tx, { node, spec: { ...found.spec, availability } });
-      };
-    const temporarily =
-      (change: Command, undo: Command): Command =>
-      (tx) => {
-        world.queue.after(random.nextInt(10_000), () => world.guard(world.requests.command(undo)));
-        return change(tx);
-      };
     return random.pick<Command>([
       (tx) => rollbackService(tx, { service }),
       (tx) => rollbackService(tx, { service, to: 'previous' }),
@@ -117,8 +102,9 @@ export class ReleasesExtension implements WorldExtension {
       (tx) => resumeRollout(tx, { service, by: 'user' }),
       (tx) => scaleService(tx, { service, replicas }),
       (tx) => scaleService(tx, { service, replicas }),
-      temporarily(setAvailability('drain'), setAvailability('active')),
+      temporarily(this.#context, setAvailability(node, 'drain'), setAvailability(node, 'active')),
       temporarily(
+        this.#context,
         (tx) => stopStack(tx, service, 'user'),
         (tx) => startStack(tx, service),
       ),
@@ -159,7 +145,7 @@ export class ReleasesExtension implements WorldExtension {
   /** Leaves the last release as it is until the application is stable, also after one more event. Then a good release must go live. */
   *#finish(checker: ReleaseChecker): Steps {
     const { app } = checker;
-    yield* this.#send((tx) => startStack(tx, app.name));
+    yield* send(this.#context.world, (tx) => startStack(tx, app.name));
     if (this.#established.has(checker)) {
       yield* this.#untilStable(checker);
       yield* this.#disturb(checker);
@@ -171,7 +157,7 @@ export class ReleasesExtension implements WorldExtension {
     }
     const release = drawGoodRelease(this.#context.random);
     let tag = 0;
-    yield* this.#send((tx) => {
+    yield* send(this.#context.world, (tx) => {
       tag = tx.logIndex;
       deploy(tx, app, release);
     });
@@ -184,7 +170,10 @@ export class ReleasesExtension implements WorldExtension {
       yield { property: 'eventually_goodReleaseGoesLive', text };
     }
     // The common convergence check expects that every service keeps running.
-    yield* this.#send((tx) => tx.byName('service', migrationOf(app)) && removeService(tx, migrationOf(app)));
+    yield* send(
+      this.#context.world,
+      (tx) => tx.byName('service', migrationOf(app)) && removeService(tx, migrationOf(app)),
+    );
   }
 
   *#untilStable(checker: ReleaseChecker): Steps {
@@ -209,12 +198,12 @@ export class ReleasesExtension implements WorldExtension {
     if (event === 'crash') {
       this.#kill(name, () => true);
     } else if (event === 'stop') {
-      yield* this.#send((tx) => stopStack(tx, name, 'user'));
-      yield* this.#send((tx) => startStack(tx, name));
+      yield* send(this.#context.world, (tx) => stopStack(tx, name, 'user'));
+      yield* send(this.#context.world, (tx) => startStack(tx, name));
     } else if (event === 'scale') {
-      yield* this.#send((tx) => scaleService(tx, { service: name, replicas: 5 }));
+      yield* send(this.#context.world, (tx) => scaleService(tx, { service: name, replicas: 5 }));
     } else {
-      yield* this.#send((tx) => {
+      yield* send(this.#context.world, (tx) => {
         const service = tx.get('service', name);
         return service && rollbackTarget(service) && rollbackService(tx, { service: name });
       });
@@ -226,23 +215,6 @@ export class ReleasesExtension implements WorldExtension {
       engine.running
         .filter((each) => each.labels['com.docker.swarm.service.name'] === service && matches(each))
         .forEach((container) => engine.oomKill([container]));
-    }
-  }
-
-  /** Sends a command until it is acknowledged, one request at a time. */
-  *#send(command: Command): Steps {
-    const { world } = this.#context;
-    const request = { isPending: false, isDone: false };
-    while (!request.isDone) {
-      if (!request.isPending) {
-        request.isPending = true;
-        world.guard(
-          world.requests
-            .command(command)
-            .then((isDone) => Object.assign(request, { isDone, isPending: false })),
-        );
-      }
-      yield { property: 'eventually_servicesConverge', text: 'a command was not acknowledged' };
     }
   }
 

@@ -34,6 +34,7 @@ export interface SimAgentOptions {
   readonly managers: readonly ManagerAddress[];
   readonly dial: DialManager;
   readonly openProbeLink?: () => ProbeLink;
+  readonly proxy?: () => WorkerOptions['proxy'];
   readonly onSession: () => void;
   /** Called when the host applies its network assignments. */
   readonly onNetworks: (assigned: AssignedNetworks) => void;
@@ -70,11 +71,11 @@ export class SimAgent {
   }
 
   start(): void {
-    const { process, random, engine, dial, nowMs } = this.#options;
+    const { process, random, dial, nowMs } = this.#options;
     this.isPoweredOff = false;
     process.start();
     this.#worker = new Worker({
-      engine: engine.api(process),
+      ...this.#engineAndProxy(),
       networks: {
         setClusterState: ({ networks, endpoints }) => {
           this.#options.onNetworks({
@@ -104,6 +105,18 @@ export class SimAgent {
       },
     });
     void this.#worker.start();
+  }
+
+  /** Only an agent with a proxy can measure its usage, because only the metrics of routes are simulated. */
+  #engineAndProxy(): Pick<WorkerOptions, 'engine' | 'proxy'> {
+    const engine = this.engine.api(this.process);
+    const proxy = this.#options.proxy?.();
+    if (proxy === undefined) {
+      return { engine };
+    }
+    const hostUsage = () => Promise.resolve({ atSeconds: this.process.monotonicMs() / 1000 });
+    const containers = { ...engine.containers, usage: () => undefined };
+    return { engine: { ...engine, containers, hostUsage }, proxy };
   }
 
   /** An agent that reports an older level neither sends pings nor responds to them. */

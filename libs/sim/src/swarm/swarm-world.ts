@@ -139,6 +139,7 @@ export class SwarmWorld implements WorldContext {
       nodeId,
       address,
       describeEngine: () => this.#extension.engineOf(nodeId),
+      proxy: () => this.#extension.proxyOf(nodeId),
       role: () => host.role,
       onDesiredRole: (role) => {
         followRole(this, host, role);

@@ -1,3 +1,4 @@
+import type { WorkerOptions } from '@skep/agent/worker';
 import { defined } from '@skep/kernel';
 import type { NodeDescription } from '@skep/model';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
@@ -11,6 +12,8 @@ import type { SimContainer } from './sim-engine.ts';
 export interface WorldExtension extends ManagerExtension {
   /** Returns the version and labels that an agent reports. */
   engineOf?(nodeId: string): Partial<NodeDescription['engine']>;
+  /** Returns the ingress proxy for an agent that is starting. */
+  proxyOf?(nodeId: string): WorkerOptions['proxy'];
   /** Runs in the transaction that creates the cluster. */
   setUp?(tx: WriteTx): void;
   /** Starts the workload and the faults, once the cluster is up. Faults must stop when the safety phase ends. */
@@ -42,6 +45,7 @@ export function combine(extensions: readonly WorldExtension[]): CombinedExtensio
       const version = engines.findLast((engine) => engine.version !== undefined)?.version;
       return engines.length === 0 ? {} : defined({ version, labels });
     },
+    proxyOf: (nodeId) => extensions.flatMap((each) => each.proxyOf?.(nodeId) ?? [])[0],
     isLegacyManager: (nodeId) => extensions.some((each) => each.isLegacyManager?.(nodeId) === true),
     setUp: (tx) => extensions.forEach((each) => each.setUp?.(tx)),
     start: () => extensions.forEach((each) => each.start?.()),
