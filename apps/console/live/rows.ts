@@ -15,6 +15,10 @@ export type EventRow = EventView;
 
 export { nodeName, stackOf };
 
+/** Whether a service has no tasks only because it is idle. A request does not wake a stopped service. */
+export const isAsleep = ({ sleeping, stopped }: ServiceRow): boolean =>
+  sleeping !== undefined && stopped === undefined;
+
 /** Finds a node by ID, or else by name, preferring a ready node. */
 export function findNode(nodes: readonly NodeRow[], name: string, id: string): NodeRow | undefined {
   const named = nodes.filter((node) => nodeName(node) === name);

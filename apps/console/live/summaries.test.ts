@@ -9,6 +9,7 @@ const services = ['a', 'b'].map(
     ({
       id,
       version: 1,
+      specVersion: 1,
       createdAtMs: 1,
       updatedAtMs: 1,
       spec: { name: id, mode: { type: 'replicated', replicas: 1 }, task: { container: { image: 'nginx' } } },

@@ -271,6 +271,7 @@ export const PAGES = {
   },
   secrets: {
     path: '/secrets',
+    query: query<{ readonly tab?: string }>(),
     label: 'shell.entries.secrets',
     sidebar: { group: 'data', icon: FileLock2 },
     shortcut: 'g c',

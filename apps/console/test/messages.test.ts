@@ -63,7 +63,7 @@ function placeholdersOf(text: string): string[] {
 
 /** A brace after `one`, `other`, `=0` or a select key opens a branch, not an argument. */
 function isArgument(text: string, at: number): boolean {
-  return !/(?:=\d+|zero|one|two|few|many|other|startfirst|forced|rollback|continue)\s*$/.test(
+  return !/(?:=\d+|zero|one|two|few|many|other|startfirst|forced|rollback|continue|notify)\s*$/.test(
     text.slice(0, at),
   );
 }
@@ -201,6 +201,19 @@ const COMPUTED = [
   'deploy.restarts.',
   'deploy.route.certificates.',
   'deploy.route.protocols.',
+  'secretSources.errors.',
+  'secretSources.fields.',
+  'secretSources.retire.',
+  'secretSources.rotate.',
+  'tasks.roleHints.',
+  'tasks.roles.',
+  'traffic.actions.',
+  'traffic.fields.',
+  'traffic.promotions.',
+  'traffic.strategies.',
+  'traffic.strategyHints.',
+  'traffic.titles.',
+  'traffic.waits.',
 ];
 
 test('every message is used', () => {

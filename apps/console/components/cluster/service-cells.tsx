@@ -39,6 +39,12 @@ export function ImageName({ image, max = 34 }: { readonly image: string; readonl
   );
 }
 
+/** Replaces the task count of a sleeping service or stack, which would read as an outage. */
+export function OnDemand() {
+  const t = useTranslations('services');
+  return <span className="whitespace-nowrap text-muted">{t('onDemand')}</span>;
+}
+
 /** Shows a service's slot bar and its healthy and desired task counts. */
 export function TasksCell({ summary }: { readonly summary: ServiceSummary }) {
   const t = useTranslations('services');

@@ -26,6 +26,7 @@ import { useTaskHeadline } from '../cluster/use-explanations.ts';
 import { sendDockRequest } from '../dock/dock-requests.ts';
 import { TaskActions } from './task-actions.tsx';
 import { taskFilterFields } from './task-filter.ts';
+import { TaskRole } from './task-role.tsx';
 import { compareTasks, shellBlocker, stateSinceMs } from './task-rows.ts';
 
 interface Row {
@@ -118,7 +119,8 @@ export function TasksTable({ tasks, label, usage, hidesNode = false }: TasksTabl
                 <EntityLink href={taskHref(task)} className="truncate py-1">
                   {taskName(task, node)}
                 </EntityLink>
-                <StateBadge state={state} />
+                <TaskRole task={task} />
+                <StateBadge state={state} className="ml-auto" />
               </div>
               <p className="flex justify-between gap-3 text-xs text-muted">
                 <span>{node === undefined ? t('noNode') : nodeName(node)}</span>
@@ -148,9 +150,12 @@ function useColumns(usage: Usage<TaskUsage>, hidesNode: boolean): readonly Colum
         key: 'name',
         header: t('task'),
         cell: ({ task, node }) => (
-          <EntityLink href={taskHref(task)} className="block truncate">
-            {taskName(task, node)}
-          </EntityLink>
+          <span className="flex items-center gap-2">
+            <EntityLink href={taskHref(task)} className="block truncate">
+              {taskName(task, node)}
+            </EntityLink>
+            <TaskRole task={task} />
+          </span>
         ),
         sort: ({ task, node }) => taskName(task, node),
       },

@@ -7,6 +7,8 @@ import type { CertificateView } from '@skep/contract';
 
 import type { DomainItem } from '../../api/use-domains.ts';
 import { HealthBadge } from '../../components/cluster/findings.tsx';
+import { useRow } from '../../live/live.tsx';
+import { isAsleep } from '../../live/rows.ts';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
 import { certificateState, usesCertificate } from './domain-state.ts';
 
@@ -35,8 +37,12 @@ export function DomainLink({ item: { domain, url } }: { readonly item: DomainIte
 /** Shows where the requests go: the tasks and their port, the managers, or another address. */
 export function Targets({ item: { redirectTo, service, targets, route } }: { readonly item: DomainItem }) {
   const t = useTranslations('domains');
+  const row = useRow('services', service?.id);
   if (redirectTo !== undefined) {
     return t('redirects', { address: redirectTo.replace(/^https:\/\//, '') });
+  }
+  if (row !== undefined && isAsleep(row)) {
+    return t('sleeping');
   }
   return service === undefined
     ? t('managers', { count: targets })

@@ -1,6 +1,7 @@
 'use client';
 
 import { Layers, Plus, RefreshCw } from 'lucide-react';
+import { useSearchParams } from 'next/navigation';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -8,11 +9,11 @@ import { useSyncedCall } from '../../api/call.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { stackOf, type ConfigRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { lazyDialog } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyDialog, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
-import { Empty } from '../../ui/layout/states.tsx';
+import { Empty, Loading } from '../../ui/layout/states.tsx';
 import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useTextFilter } from '../../ui/lists/use-filtered.ts';
@@ -32,6 +33,7 @@ const CreatePayload = lazyDialog(async () => (await import('./create-payload.tsx
 
 const RotateDialog = lazyDialog(async () => (await import('./rotate-dialog.tsx')).RotateDialog);
 const VersionsDialog = lazyDialog(async () => (await import('./versions-dialog.tsx')).VersionsDialog);
+const SecretSources = lazyNamed(async () => (await import('./sources/secret-sources.tsx')).SecretSources);
 
 function fieldsOf(versioned: VersionedPayload): FilterFields {
   const { name, labels } = versioned.payload.spec;
@@ -48,6 +50,7 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
   const payloads: readonly Payload[] = kind === 'secret' ? secrets : configs;
   const blocked = useBlocked(kind === 'secret' ? 'secret.write' : 'config.write');
   const syncedCall = useSyncedCall();
+  const tab = useSearchParams().get('tab') === 'sources' ? 'sources' : kind;
 
   const [isCreating, setCreating] = useState(false);
   const [reading, setReading] = useState<ConfigRow>();
@@ -97,73 +100,80 @@ export function PayloadsScreen({ kind }: { readonly kind: PayloadKind }) {
       tabs={
         <Tabs
           label={t('title')}
-          current={kind}
+          current={tab}
           tabs={[
             { key: 'secret', label: t('secrets'), href: routes.secrets(), count: secrets.length },
             { key: 'config', label: t('configs'), href: routes.configs(), count: configs.length },
+            { key: 'sources', label: t('sources'), href: routes.secrets({ tab: 'sources' }) },
           ]}
         />
       }
     >
-      <div className="pt-3">
-        <ListScreen
-          isLoaded={isLoaded}
-          list={list}
-          label={t('filter')}
-          empty={
-            <Empty title={t(`empty.${kind}`)} command={`swarm ${kind} create NAME ./file`}>
-              {t(`emptyText.${kind}`)}
-            </Empty>
-          }
-        >
-          <DataTable
-            label={t(`${kind}s`)}
-            columns={columns}
-            rows={list.shown}
-            rowKey={({ payload }) => payload.id}
-            actions={(each) => (
-              <>
-                <IconButton
-                  label={t('rotateOf', { name: each.payload.spec.name })}
-                  blocked={blocked}
-                  onClick={() => setOpened({ dialog: 'rotate', id: each.payload.id })}
-                >
-                  <RefreshCw size={14} />
-                </IconButton>
-                <IconButton
-                  label={t('versionsOf', { name: each.payload.spec.name })}
-                  onClick={() => setOpened({ dialog: 'versions', id: each.payload.id })}
-                >
-                  <Layers size={14} />
-                </IconButton>
-                {removeButton(each)}
-              </>
-            )}
-            keys={{
-              r: ({ payload }) => {
-                if (blocked === undefined) {
-                  setOpened({ dialog: 'rotate', id: payload.id });
-                }
-              },
-              v: ({ payload }) => setOpened({ dialog: 'versions', id: payload.id }),
-            }}
-            card={(each) => (
-              <PayloadCard kind={kind} versioned={each} onRead={setReading}>
-                <Button
-                  blocked={blocked}
-                  onClick={() => setOpened({ dialog: 'rotate', id: each.payload.id })}
-                >
-                  {t('rotate')}
-                </Button>
-                <Button onClick={() => setOpened({ dialog: 'versions', id: each.payload.id })}>
-                  {t('versions')}
-                </Button>
-                <span className="ml-auto">{removeButton(each)}</span>
-              </PayloadCard>
-            )}
-          />
-        </ListScreen>
-      </div>
+      {tab === 'sources' ? (
+        <LazyBoundary fallback={<Loading />}>
+          <SecretSources />
+        </LazyBoundary>
+      ) : (
+        <div className="pt-3">
+          <ListScreen
+            isLoaded={isLoaded}
+            list={list}
+            label={t('filter')}
+            empty={
+              <Empty title={t(`empty.${kind}`)} command={`swarm ${kind} create NAME ./file`}>
+                {t(`emptyText.${kind}`)}
+              </Empty>
+            }
+          >
+            <DataTable
+              label={t(`${kind}s`)}
+              columns={columns}
+              rows={list.shown}
+              rowKey={({ payload }) => payload.id}
+              actions={(each) => (
+                <>
+                  <IconButton
+                    label={t('rotateOf', { name: each.payload.spec.name })}
+                    blocked={blocked}
+                    onClick={() => setOpened({ dialog: 'rotate', id: each.payload.id })}
+                  >
+                    <RefreshCw size={14} />
+                  </IconButton>
+                  <IconButton
+                    label={t('versionsOf', { name: each.payload.spec.name })}
+                    onClick={() => setOpened({ dialog: 'versions', id: each.payload.id })}
+                  >
+                    <Layers size={14} />
+                  </IconButton>
+                  {removeButton(each)}
+                </>
+              )}
+              keys={{
+                r: ({ payload }) => {
+                  if (blocked === undefined) {
+                    setOpened({ dialog: 'rotate', id: payload.id });
+                  }
+                },
+                v: ({ payload }) => setOpened({ dialog: 'versions', id: payload.id }),
+              }}
+              card={(each) => (
+                <PayloadCard kind={kind} versioned={each} onRead={setReading}>
+                  <Button
+                    blocked={blocked}
+                    onClick={() => setOpened({ dialog: 'rotate', id: each.payload.id })}
+                  >
+                    {t('rotate')}
+                  </Button>
+                  <Button onClick={() => setOpened({ dialog: 'versions', id: each.payload.id })}>
+                    {t('versions')}
+                  </Button>
+                  <span className="ml-auto">{removeButton(each)}</span>
+                </PayloadCard>
+              )}
+            />
+          </ListScreen>
+        </div>
+      )}
       {isCreating ? <CreatePayload kind={kind} onClose={() => setCreating(false)} /> : null}
       {reading === undefined ? null : <ConfigDialog config={reading} onClose={() => setReading(undefined)} />}
       {versioned === undefined || opened?.dialog !== 'rotate' ? null : (

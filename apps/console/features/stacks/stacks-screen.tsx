@@ -7,10 +7,11 @@ import { useTranslations } from 'use-intl';
 import { principalName, stackState } from '@skep/reasons';
 
 import { findingNote } from '../../components/cluster/findings.tsx';
+import { OnDemand } from '../../components/cluster/service-cells.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { SEVERITY_STATES, withHealth, type HealthState, type SubjectHealth } from '../../live/health.ts';
 import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
-import type { DeploymentRow, StackRow } from '../../live/rows.ts';
+import { isAsleep, type DeploymentRow, type StackRow } from '../../live/rows.ts';
 import type { SummarisedService } from '../../live/summaries.ts';
 import { useHealth } from '../../live/use-health.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -189,6 +190,9 @@ function useColumns(): readonly Column<StackSummary>[] {
         cell: (row) => {
           const healthy = row.services.reduce((sum, { summary }) => sum + summary.healthy, 0);
           const desired = row.services.reduce((sum, { summary }) => sum + summary.desired, 0);
+          if (desired === 0 && row.services.some(({ service }) => isAsleep(service))) {
+            return <OnDemand />;
+          }
           return (
             <span className="flex items-center gap-2">
               <SlotBar

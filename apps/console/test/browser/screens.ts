@@ -16,6 +16,7 @@ const QUERIES: Partial<Record<PageName, readonly string[]>> = {
   ],
   task: ['?id={task}', '?id={task}&tab=logs', '?id={task}&tab=metrics'],
   domains: ['', '?tab=certificates', '?tab=acme', '?tab=proxy'],
+  secrets: ['', '?tab=sources'],
   logs: ['', '?services={service}'],
   stack: [
     '?name={stack}',

@@ -13,6 +13,7 @@ import { FakeHistory } from './history.ts';
 import { FakeHosts } from './hosts.ts';
 import { LogStream, retainedLogStream } from './logs.ts';
 import { PASSWORD } from './password.ts';
+import { FakeProxies } from './proxies.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { Shells } from './shell.ts';
 import { Upgrades } from './upgrades.ts';
@@ -75,6 +76,7 @@ export class FakeManager {
   readonly history: FakeHistory;
   readonly hosts: FakeHosts;
   readonly volumes: Volumes;
+  readonly proxies: FakeProxies;
   readonly shells = new Shells();
   /** Set after the scenario has run. */
   upgrades: Upgrades | undefined;
@@ -90,6 +92,7 @@ export class FakeManager {
     manager.usageView = fakeUsage(world);
     this.hosts = new FakeHosts(world);
     this.volumes = new Volumes(world);
+    this.proxies = new FakeProxies(world);
     manager.streams = (request) => {
       if (request.kind === 'host') {
         const { nodeId, open } = request;

@@ -24,6 +24,8 @@ export function DetailsPanel({ service, summary }: DetailsPanelProps) {
   const { spec } = service;
   const { container, resources, restart, placement } = spec.task;
   const secretVariables = (container.secrets ?? []).flatMap(({ file }) => secretVariableOf(file.name) ?? []);
+  // The strategy has its own panel. Its parser would enlarge the page's initial scripts.
+  const isRolling = (spec.labels?.['skep.update.strategy'] ?? 'rolling') === 'rolling';
   const digest = container.image.split('@')[1];
   return (
     <FactsPanel title={t('details')}>
@@ -70,7 +72,7 @@ export function DetailsPanel({ service, summary }: DetailsPanelProps) {
           ))}
         </Fact>
       )}
-      {summary.isJob ? null : (
+      {summary.isJob || !isRolling ? null : (
         <Fact name={t('update')}>
           <UpdatePolicy service={service} phase="update" />
         </Fact>

@@ -3,7 +3,7 @@
 import type { ServiceSummary } from '@skep/reasons';
 
 import { routeLabelsOf, type Domains } from '../../../api/use-domains.ts';
-import type { ServiceRow } from '../../../live/rows.ts';
+import { isAsleep, type ServiceRow } from '../../../live/rows.ts';
 import { LazyBoundary, lazyNamed, lazyPanel } from '../../../ui/browser/lazy.tsx';
 import { RolloutStrip } from '../rollout/rollout-strip.tsx';
 import { useSchedule } from '../schedule/use-schedule.ts';
@@ -23,6 +23,8 @@ const ServiceDomains = lazyNamed(
 const ServiceAutoscale = lazyPanel(
   async () => (await import('../autoscale/service-autoscale.tsx')).ServiceAutoscale,
 );
+const TrafficPanels = lazyPanel(async () => (await import('../traffic/traffic-panels.tsx')).TrafficPanels);
+const SleepBanner = lazyNamed(async () => (await import('../traffic/sleep-banner.tsx')).SleepBanner);
 const ServiceRedeploy = lazyNamed(
   async () => (await import('../redeploy/service-redeploy.tsx')).ServiceRedeploy,
 );
@@ -31,7 +33,7 @@ const ServiceSchedule = lazyNamed(
 );
 
 /** The panels of the main column, which appear together. */
-export const OVERVIEW_PANELS = [UsageCharts, RecentLogs, ServiceAutoscale];
+export const OVERVIEW_PANELS = [UsageCharts, RecentLogs, ServiceAutoscale, TrafficPanels];
 
 /** Enough to find the revisions of the tasks in an update. */
 const REVISIONS_MAX = 10;
@@ -53,7 +55,12 @@ export function ServiceOverview({ service, summary, domains, isRemoved }: Servic
     <div className="space-y-4 px-4 py-4 sm:px-6">
       <SummaryStrip {...shared} domains={domains} revisions={revisions} schedule={schedule} />
       <ServiceFindings service={service} />
-      <RolloutStrip {...shared} revisions={revisions.data?.items ?? []} />
+      {isAsleep(service) && !isRemoved ? (
+        <LazyBoundary>
+          <SleepBanner service={service} />
+        </LazyBoundary>
+      ) : null}
+      <RolloutStrip {...shared} domains={domains} revisions={revisions.data?.items ?? []} />
       {isRemoved ? (
         <div className="grid items-start gap-4 lg:grid-cols-2">
           <SlotsPanel {...shared} />
@@ -69,8 +76,9 @@ export function ServiceOverview({ service, summary, domains, isRemoved }: Servic
                 <UsageCharts of={{ service: service.id }} isCompact />
               </div>
               <RecentLogs {...shared} />
-              <div className="empty:hidden max-lg:order-last">
+              <div className="space-y-4 empty:hidden max-lg:order-last">
                 <ServiceAutoscale service={service} />
+                <TrafficPanels service={service} />
               </div>
             </LazyBoundary>
           </div>

@@ -7,8 +7,9 @@ import { taskState, mayComplete, type ServiceSummary } from '@skep/reasons';
 import { NodeLink } from '../../../components/cluster/entity-links.tsx';
 import { useTaskHeadline } from '../../../components/cluster/use-explanations.ts';
 import { TaskActions } from '../../../components/tasks/task-actions.tsx';
-import { useNodeOf } from '../../../live/live.tsx';
-import { nodeName, taskName, type ServiceRow, type TaskRow } from '../../../live/rows.ts';
+import { TaskRole } from '../../../components/tasks/task-role.tsx';
+import { useNodeOf, useTasksOf } from '../../../live/live.tsx';
+import { isAsleep, nodeName, taskName, type ServiceRow, type TaskRow } from '../../../live/rows.ts';
 import { useTaskState } from '../../../live/task-state.ts';
 import { routes, taskHref } from '../../../navigation/routes.ts';
 import { LinkButton } from '../../../ui/controls/button.tsx';
@@ -18,6 +19,7 @@ import { Panel } from '../../../ui/layout/panel.tsx';
 import { StateBadge, useStateLabel } from '../../../ui/status/state-badge.tsx';
 import { StateGlyph } from '../../../ui/status/state-glyph.tsx';
 import { shortTaskName } from '../task-name.ts';
+import { roleSlotsOf } from '../traffic/stage.ts';
 import { shownRows, slotRows, type SlotRow } from './slot-rows.ts';
 
 const HISTORY_DOTS = 5;
@@ -33,7 +35,12 @@ export function SlotsPanel({ service, summary }: SlotsPanelProps) {
   const t = useTranslations('service');
   const nodeOf = useNodeOf();
   const stateOf = useTaskState();
-  const rows = slotRows(summary.slots, service.specVersion, mayComplete(service));
+  const roleSlots = roleSlotsOf(service, useTasksOf('service', service.id));
+  const rows = [
+    ...slotRows(summary.slots, service.specVersion, mayComplete(service)),
+    ...slotRows(roleSlots, service.specVersion).map((row) => ({ ...row, key: row.task.id })),
+  ];
+  const none = isAsleep(service) ? t('noTasksAsleep') : t('noTasks');
   const shown = shownRows(
     rows,
     SLOTS_MAX,
@@ -50,7 +57,7 @@ export function SlotsPanel({ service, summary }: SlotsPanelProps) {
       }
     >
       {rows.length === 0 ? (
-        <p className="px-4 py-3 text-muted">{summary.desired === 0 ? t('noTasks') : t('noTasksYet')}</p>
+        <p className="px-4 py-3 text-muted">{summary.desired === 0 ? none : t('noTasksYet')}</p>
       ) : (
         <ul className="grid grid-cols-[fit-content(35%)_auto_minmax(0,1fr)_auto] gap-x-3 divide-y divide-line/60">
           {shown.map((row) => (
@@ -78,9 +85,12 @@ function SlotLine({ row: { task, attempt, history }, culprit }: SlotLineProps) {
   const isExplained = culprit !== undefined && why(culprit) === why(task);
   return (
     <li className="col-span-full grid min-h-8 grid-cols-subgrid items-center py-1 pr-2 pl-4">
-      <EntityLink href={taskHref(task)} className="mono truncate py-0.5">
-        {shortTaskName(task, node)}
-      </EntityLink>
+      <span className="flex min-w-0 flex-wrap items-center gap-x-2">
+        <EntityLink href={taskHref(task)} className="mono truncate py-0.5">
+          {shortTaskName(task, node)}
+        </EntityLink>
+        <TaskRole task={task} />
+      </span>
       <StateBadge state={state} />
       <span className="min-w-0 truncate text-muted">
         {node === undefined ? (

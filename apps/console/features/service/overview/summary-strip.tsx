@@ -8,9 +8,9 @@ import { principalName, type ServiceSummary } from '@skep/reasons';
 
 import { routeLabelsOf, type Domains } from '../../../api/use-domains.ts';
 import { portLink } from '../../../components/cluster/port-links.ts';
-import { ImageName } from '../../../components/cluster/service-cells.tsx';
-import { useNodeOf } from '../../../live/live.tsx';
-import type { ServiceRow } from '../../../live/rows.ts';
+import { ImageName, OnDemand } from '../../../components/cluster/service-cells.tsx';
+import { useNodeOf, useTasksOf } from '../../../live/live.tsx';
+import { isAsleep, type ServiceRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { CopyButton } from '../../../ui/controls/copy.tsx';
 import { DateTime, RelTime } from '../../../ui/format/quantity.tsx';
@@ -19,6 +19,7 @@ import { SlotBar } from '../../../ui/status/slot-bar.tsx';
 import { DomainBadge } from '../../domains/domain-badge.tsx';
 import { revisionNumber } from '../revision-number.ts';
 import type { ScheduleQuery } from '../schedule/use-schedule.ts';
+import { roleSlotsOf } from '../traffic/stage.ts';
 import type { Revisions } from '../use-revisions.ts';
 import { imageUse } from './slot-rows.ts';
 
@@ -43,11 +44,17 @@ export function SummaryStrip({ service, summary, domains, revisions, schedule }:
   return (
     <dl className="grid grid-cols-2 gap-px overflow-hidden rounded-md border border-line bg-line lg:grid-cols-[2fr_3fr_3fr_4fr]">
       <Tile name={summary.isJob ? t('completed') : t('healthy')}>
-        <p className="text-md font-semibold figures">
-          {healthy}
-          <span className="font-normal text-muted">/{desired}</span>
-        </p>
-        <SlotBar slots={bar} label={s('tasksOf', { healthy, desired })} className="mt-1" />
+        {isAsleep(service) ? (
+          <OnDemand />
+        ) : (
+          <>
+            <p className="text-md font-semibold figures">
+              {healthy}
+              <span className="font-normal text-muted">/{desired}</span>
+            </p>
+            <SlotBar slots={bar} label={s('tasksOf', { healthy, desired })} className="mt-1" />
+          </>
+        )}
       </Tile>
       <Tile name={t('revision')}>
         <Revision service={service} revisions={revisions} />
@@ -213,7 +220,8 @@ function NextRun({ schedule: { data, error } }: Pick<SummaryStripProps, 'schedul
 function Image({ service, summary }: ServiceProps) {
   const t = useTranslations('service');
   const { image } = service.spec.task.container;
-  const { count, others } = imageUse(summary.slots, image);
+  const roleSlots = roleSlotsOf(service, useTasksOf('service', service.id));
+  const { count, others } = imageUse([...summary.slots, ...roleSlots], image);
   const isUnexpected = count === 0 && summary.state.family !== 'ok' && summary.desired > 0;
   return (
     <>

@@ -20,29 +20,17 @@ interface RolloutControlsProps {
   readonly report: RolloutReport;
 }
 
-/** Buttons that pause, resume or roll back an update. Pausing needs no confirmation, because resuming undoes it. */
+/** Buttons that pause, resume or roll back an update. */
 export function RolloutControls({ service, report }: RolloutControlsProps) {
-  const t = useTranslations('service');
   const s = useTranslations('services');
   const openDialog = useServiceDialog();
   const operate = useBlocked('service.operate');
-  const syncedCall = useSyncedCall();
-  const state = service.updateStatus?.state ?? '';
-  const verb = state.endsWith('paused') ? 'resume' : 'pause';
   // A rollback to a revision is stored as an update: it can fail and be rolled back like one.
-  const isUpdate = !state.startsWith('rollback');
+  const isUpdate = service.updateStatus?.state.startsWith('rollback') !== true;
   // Resuming a failed update replaces more working tasks. Resuming a rollback is safe.
   const isRisky = isUpdate && hasFailed(report);
-  const { name } = service.spec;
-  const action = useMutation(async () => {
-    await syncedCall(verb === 'pause' ? 'pauseRollout' : 'resumeRollout', {
-      params: { service: service.id },
-    });
-    offerUndo({ name, change: { kind: 'rollout', id: service.id, verb } });
-  });
   return (
     <span className="flex flex-wrap items-center gap-2 max-sm:basis-full max-sm:*:grow">
-      <InlineProblem error={action.error} />
       {rollbackTarget(service) === undefined || !isUpdate ? null : (
         <Button
           tone={isRisky ? 'primary' : 'plain'}
@@ -55,19 +43,44 @@ export function RolloutControls({ service, report }: RolloutControlsProps) {
           {s('rollback')}
         </Button>
       )}
-      {!report.isFinished ? (
-        <Button
-          tone={verb === 'resume' && !isRisky ? 'primary' : 'plain'}
-          icon={
-            verb === 'pause' ? <Pause size={14} strokeWidth={1.75} /> : <Play size={14} strokeWidth={1.75} />
-          }
-          blocked={operate}
-          busy={action.isBusy}
-          onClick={() => void action.run()}
-        >
-          {t(`rolloutVerbs.${verb}`)}
-        </Button>
-      ) : null}
+      {report.isFinished ? null : <PauseButton service={service} isSafe={!isRisky} />}
     </span>
+  );
+}
+
+interface PauseButtonProps {
+  readonly service: ServiceRow;
+  /** Whether resuming is the recommended action. */
+  readonly isSafe?: boolean;
+}
+
+/** Pauses or resumes an update. Pausing needs no confirmation, because resuming undoes it. */
+export function PauseButton({ service, isSafe = false }: PauseButtonProps) {
+  const t = useTranslations('service');
+  const operate = useBlocked('service.operate');
+  const syncedCall = useSyncedCall();
+  const verb = service.updateStatus?.state.endsWith('paused') === true ? 'resume' : 'pause';
+  const { name } = service.spec;
+  const action = useMutation(async () => {
+    await syncedCall(verb === 'pause' ? 'pauseRollout' : 'resumeRollout', {
+      params: { service: service.id },
+    });
+    offerUndo({ name, change: { kind: 'rollout', id: service.id, verb } });
+  });
+  return (
+    <>
+      <InlineProblem error={action.error} />
+      <Button
+        tone={verb === 'resume' && isSafe ? 'primary' : 'plain'}
+        icon={
+          verb === 'pause' ? <Pause size={14} strokeWidth={1.75} /> : <Play size={14} strokeWidth={1.75} />
+        }
+        blocked={operate}
+        busy={action.isBusy}
+        onClick={() => void action.run()}
+      >
+        {t(`rolloutVerbs.${verb}`)}
+      </Button>
+    </>
   );
 }

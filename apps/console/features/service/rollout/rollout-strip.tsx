@@ -3,22 +3,28 @@
 import { useTranslations } from 'use-intl';
 
 import type { ServiceRevisionView } from '@skep/contract';
+import { liveTasksOf } from '@skep/model/staged-update';
 import type { ServiceSummary, ViewState } from '@skep/reasons';
 
+import type { Domains } from '../../../api/use-domains.ts';
 import { useNow } from '../../../live/clock.ts';
 import { useNodeOf, useTasksOf } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { useTaskState } from '../../../live/task-state.ts';
 import { taskHref } from '../../../navigation/routes.ts';
+import { LazyBoundary, lazyNamed } from '../../../ui/browser/lazy.tsx';
 import { useDuration } from '../../../ui/format/quantity.tsx';
 import { EntityLink } from '../../../ui/layout/page.tsx';
 import { LiveRegion } from '../../../ui/status/live-region.tsx';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../../ui/status/state-badge.tsx';
+import { visibleStageOf } from '../traffic/stage.ts';
 import { RolloutControls } from './rollout-controls.tsx';
 import { RolloutLanes } from './rollout-lanes.tsx';
 import { rolloutReport, type RolloutReport } from './rollout-report.ts';
 import { RolloutStatus } from './rollout-status.tsx';
+
+const StageStrip = lazyNamed(async () => (await import('../traffic/stage-strip.tsx')).StageStrip);
 
 /** How long a finished update stays visible. */
 const LINGER_MS = 60_000;
@@ -46,11 +52,19 @@ interface RolloutStripProps {
 /**
  * Shows an update that is running, paused or just finished: its progress, failures, tasks and controls.
  */
-export function RolloutStrip(props: RolloutStripProps) {
+export function RolloutStrip({ domains, ...props }: RolloutStripProps & { readonly domains: Domains }) {
   const { service, summary } = props;
   const nowMs = useNow(1_000);
   const nodeOf = useNodeOf();
-  const tasks = useTasksOf('service', service.id);
+  const tasks = liveTasksOf(service, useTasksOf('service', service.id));
+  const stage = visibleStageOf(service, nowMs);
+  if (stage !== undefined) {
+    return (
+      <LazyBoundary>
+        <StageStrip service={service} summary={summary} stage={stage} domains={domains} />
+      </LazyBoundary>
+    );
+  }
   const { completedAtMs = nowMs } = service.updateStatus ?? {};
   const report =
     nowMs - completedAtMs > LINGER_MS

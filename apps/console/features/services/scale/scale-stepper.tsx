@@ -7,7 +7,9 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
+import { OnDemand } from '../../../components/cluster/service-cells.tsx';
 import { useRow } from '../../../live/live.tsx';
+import { isAsleep } from '../../../live/rows.ts';
 import type { SummarisedService } from '../../../live/summaries.ts';
 import { IconButton } from '../../../ui/controls/button.tsx';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';
@@ -19,6 +21,9 @@ const WIDE_GAP_SLOTS_MAX = 19;
 
 /** Shows a service's slots, with scale buttons if it is replicated. */
 export function TasksStepper({ row: { service, summary } }: { readonly row: SummarisedService }) {
+  if (isAsleep(service)) {
+    return <OnDemand />;
+  }
   return service.spec.mode.type === 'replicated' ? (
     <Steps id={service.id} name={service.spec.name} summary={summary} />
   ) : (

@@ -10,6 +10,7 @@ import type { Family } from '@skep/reasons';
 
 import type { DomainItem } from '../../../api/use-domains.ts';
 import { PortsCell } from '../../../components/cluster/service-cells.tsx';
+import { isAsleep } from '../../../live/rows.ts';
 import type { SummarisedService } from '../../../live/summaries.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { EntityLink } from '../../../ui/layout/page.tsx';
@@ -95,10 +96,12 @@ export function ServiceNode({ stack, row: { service, summary }, lines, isDrifted
             {shortName(stack, name)}
           </EntityLink>
           {isDrifted ? <DriftBadge /> : null}
-          <span aria-hidden="true" className="ml-auto whitespace-nowrap figures">
-            {healthy}
-            <span className="text-muted">/{desired}</span>
-          </span>
+          {isAsleep(service) ? null : (
+            <span aria-hidden="true" className="ml-auto whitespace-nowrap figures">
+              {healthy}
+              <span className="text-muted">/{desired}</span>
+            </span>
+          )}
         </div>
         <div className="flex items-center justify-between gap-3 overflow-hidden">
           <StateBadge state={state} className="text-xs" />

@@ -4,8 +4,9 @@ import { useTranslations } from 'use-intl';
 
 import { useServiceUsage } from '../../../api/use-usage.ts';
 import { findingNote } from '../../../components/cluster/findings.tsx';
-import { ImageName, TasksCell } from '../../../components/cluster/service-cells.tsx';
+import { ImageName, OnDemand, TasksCell } from '../../../components/cluster/service-cells.tsx';
 import { UsedCpus, UsedMemory } from '../../../components/cluster/usage-gauges.tsx';
+import { isAsleep } from '../../../live/rows.ts';
 import type { SummarisedService } from '../../../live/summaries.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { EntityLink } from '../../../ui/layout/page.tsx';
@@ -52,7 +53,7 @@ function useColumns(name: Column<SummarisedService>['cell']): readonly Column<Su
       key: 'tasks',
       header: t('tasks'),
       width: '180px',
-      cell: ({ summary }) => <TasksCell summary={summary} />,
+      cell: ({ service, summary }) => (isAsleep(service) ? <OnDemand /> : <TasksCell summary={summary} />),
       sort: ({ summary }) => summary.desired,
     },
     {
