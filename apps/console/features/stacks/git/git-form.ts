@@ -74,7 +74,7 @@ const linesOf = (text: string): string[] =>
     .map((line) => line.trim())
     .filter((line) => line !== '');
 
-function valuesOf(text: string): Record<string, string> {
+export function valuesOf(text: string): Record<string, string> {
   return Object.fromEntries(parseEnvFile(text, { valueOf: () => undefined }).values);
 }
 

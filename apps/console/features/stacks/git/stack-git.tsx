@@ -32,6 +32,7 @@ import { useGitStatus } from './use-git-status.ts';
 import { useGitSync } from './use-git-sync.ts';
 
 const GitSetup = lazyNamed(async () => (await import('./git-setup.tsx')).GitSetup);
+const StackPreviews = lazyNamed(async () => (await import('../previews/stack-previews.tsx')).StackPreviews);
 
 interface StackGitProps {
   readonly name: string;
@@ -153,6 +154,9 @@ function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps)
           {view.hostKeys === undefined ? null : <HostKeys keys={view.hostKeys} trust={trustMutation} />}
         </div>
       </div>
+      <LazyBoundary>
+        <StackPreviews stack={name} />
+      </LazyBoundary>
       {hasBuilds ? (
         <div ref={builds} tabIndex={-1} className="scroll-mt-4 outline-none">
           <StackBuilds

@@ -1,0 +1,142 @@
+import type { BodyOf, PreviewsView } from '@skep/contract';
+
+import { durationIn, durationText } from '../../../ui/format/duration-field.ts';
+import { valuesOf } from '../git/git-form.ts';
+
+export type PreviewSettings = NonNullable<PreviewsView['settings']>;
+type Patch = BodyOf<'updatePreviews'>;
+
+const DAY_MS = 86_400_000;
+
+/** The form of a stack without previews. It has the defaults of the API. */
+const INITIAL = {
+  domain: '',
+  token: '',
+  branches: '',
+  project: 'previews',
+  apiUrl: '',
+  baseBranch: '',
+  paths: '',
+  variableChanges: '',
+  maxCount: '10',
+  expireAfterMs: '7d',
+  sleepAfterMs: '15m',
+  basicAuth: '',
+  seed: '',
+  scrubService: '',
+  scrubCommand: '',
+};
+
+/** The text fields are named after the fields of the request, so its errors appear at them. */
+export type TextKey = keyof typeof INITIAL;
+
+export interface PreviewForm extends Readonly<Record<TextKey, string>> {
+  readonly pullRequests: boolean;
+  readonly forge: NonNullable<Patch['forge']> | 'auto';
+  readonly isTokenRemoved: boolean;
+  readonly removedVariables: readonly string[];
+}
+
+export function formOf(settings: PreviewSettings | null): PreviewForm {
+  const empty = { ...INITIAL, isTokenRemoved: false, removedVariables: [] };
+  if (settings === null) {
+    return { ...empty, pullRequests: true, forge: 'auto' };
+  }
+  const {
+    domain,
+    project,
+    pullRequests,
+    forge,
+    seed,
+    baseBranch = '',
+    basicAuth = '',
+    paths = [],
+  } = settings;
+  const { service = '', command = '' } = seed?.scrub ?? {};
+  return {
+    ...empty,
+    domain,
+    project,
+    pullRequests,
+    baseBranch,
+    basicAuth,
+    forge: forge?.kind ?? 'auto',
+    apiUrl: forge?.apiUrl ?? '',
+    branches: settings.branches.join(' '),
+    paths: paths.join('\n'),
+    maxCount: String(settings.maxCount),
+    expireAfterMs: durationText(settings.expireAfterMs),
+    sleepAfterMs: settings.sleepAfterMs === 0 ? '0' : durationText(settings.sleepAfterMs),
+    seed: seed?.stack ?? '',
+    scrubService: service,
+    scrubCommand: command,
+  };
+}
+
+const orNull = (text: string): string | null => (text.trim() === '' ? null : text.trim());
+
+function seedOf({
+  seed,
+  scrubService,
+  scrubCommand: command,
+}: PreviewForm): NonNullable<Patch['seed']> | null {
+  const [stack, service] = [orNull(seed), orNull(scrubService)];
+  return stack === null ? null : { stack, ...(service !== null && { scrub: { service, command } }) };
+}
+
+function requestOf(form: PreviewForm) {
+  const paths = form.paths.split('\n').flatMap((line) => orNull(line) ?? []);
+  const removed = form.removedVariables.map((name) => [name, null] as const);
+  return {
+    domain: form.domain.trim().toLowerCase(),
+    project: form.project.trim(),
+    pullRequests: form.pullRequests,
+    token: form.isTokenRemoved ? null : (orNull(form.token) ?? undefined),
+    forge: form.forge === 'auto' ? undefined : form.forge,
+    apiUrl: orNull(form.apiUrl) ?? undefined,
+    branches: form.branches.split(/\s+/).filter((branch) => branch !== ''),
+    baseBranch: orNull(form.baseBranch),
+    paths: paths.length === 0 ? null : paths,
+    variableChanges: { ...Object.fromEntries(removed), ...valuesOf(form.variableChanges) },
+    maxCount: Number(form.maxCount),
+    expireAfterMs: durationIn(form.expireAfterMs, 60_000, 365 * DAY_MS),
+    sleepAfterMs: durationIn(form.sleepAfterMs, 0, 0) ?? durationIn(form.sleepAfterMs, 10_000, 7 * DAY_MS),
+    basicAuth: orNull(form.basicAuth),
+    seed: seedOf(form),
+  } satisfies Patch;
+}
+
+/** Returns only the fields that the user has changed. */
+export function patchOf(form: PreviewForm, initial: PreviewForm): Patch {
+  const before: Readonly<Record<string, unknown>> = requestOf(initial);
+  return Object.fromEntries(
+    Object.entries(requestOf(form)).filter(
+      ([key, value]) => value !== undefined && JSON.stringify(value) !== JSON.stringify(before[key]),
+    ),
+  );
+}
+
+/** Returns the fields that are missing or invalid, in the order of the dialog. */
+export function invalidFields(form: PreviewForm, hasStoredToken: boolean) {
+  const { domain, token, branches, project, maxCount, expireAfterMs, sleepAfterMs, seed } = requestOf(form);
+  const hasToken = token === undefined ? hasStoredToken : token !== null;
+  const [hasService, hasCommand] = [form.scrubService.trim() !== '', form.scrubCommand.trim() !== ''];
+  const checks = [
+    ['domain', /^[^\s*/:]+$/.test(domain)],
+    ['token', hasToken || !form.pullRequests],
+    ['branches', form.pullRequests || branches.length > 0],
+    ['project', project !== ''],
+    ['maxCount', Number.isInteger(maxCount) && maxCount >= 1 && maxCount <= 100],
+    ['expireAfterMs', expireAfterMs !== undefined],
+    ['sleepAfterMs', sleepAfterMs !== undefined],
+    ['variableChanges', form.variableChanges.split('\n').every((line) => /^\s*($|\w+=)/.test(line))],
+    // Half of a scrub must not be dropped, because the previews would then get the original data.
+    ['scrubService', seed === null || hasService || !hasCommand],
+    ['scrubCommand', seed === null || hasCommand || !hasService],
+  ] as const;
+  return checks.filter(([, isValid]) => !isValid).map(([field]) => field);
+}
+
+/** Returns a URL if it is safe as a link. Those of a preview come from a Git server or from a pull request. */
+export const webUrlOf = (url: string | undefined): string | undefined =>
+  url !== undefined && /^https?:\/\//i.test(url) && URL.canParse(url) ? url : undefined;

@@ -1,0 +1,160 @@
+'use client';
+
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { useSyncedCall } from '../../../api/call.ts';
+import { useMutation } from '../../../api/use-request.ts';
+import { Checkbox, TextAreaField, TextField } from '../../../ui/controls/field.tsx';
+import { FoldedFields } from '../../../ui/controls/folded-fields.tsx';
+import { SelectField } from '../../../ui/controls/select-field.tsx';
+import { ActionDialog } from '../../../ui/dialogs/action-dialog.tsx';
+import { errorsByField } from '../../../ui/status/problem.tsx';
+import {
+  formOf,
+  invalidFields,
+  patchOf,
+  type PreviewForm,
+  type PreviewSettings,
+  type TextKey,
+} from './preview-form.ts';
+
+const FORGES = ['github', 'gitlab', 'gitea'] as const;
+const MAIN_FIELDS = ['domain', 'pullRequests', 'token', 'branches', 'forge'];
+
+interface PreviewsDialogProps {
+  readonly stack: string;
+  readonly settings: PreviewSettings | null;
+  readonly onSaved: () => void;
+  readonly onClose: () => void;
+}
+
+/** Dialog that turns on the previews of a stack, or changes their settings. */
+export function PreviewsDialog({ stack, settings, onSaved, onClose }: PreviewsDialogProps) {
+  const t = useTranslations('previews');
+  const syncedCall = useSyncedCall();
+  const [initial] = useState(formOf(settings));
+  const [form, setForm] = useState(initial);
+  const body = patchOf(form, initial);
+  const action = useMutation(async () => {
+    await syncedCall('updatePreviews', { params: { stack }, body });
+    onSaved();
+    onClose();
+  });
+  const hasToken = settings?.forge !== undefined;
+  const invalid = invalidFields(form, hasToken);
+  // A field that is still empty blocks the button without a message, unless it is folded.
+  const shown = invalid.filter((field) => form[field] !== '' || !MAIN_FIELDS.includes(field));
+  const errors: Partial<Record<string, string>> = {
+    ...errorsByField(action.error),
+    ...Object.fromEntries(shown.map((field) => [field, t(`errors.${field}`)])),
+  };
+  const change = (changed: Partial<PreviewForm>) => {
+    action.clear();
+    setForm({ ...form, ...changed });
+  };
+  const bind = (field: TextKey) => ({
+    label: t(`fields.${field}`),
+    hint: t(`hints.${field}`),
+    error: errors[field],
+    value: form[field],
+    onChange: (text: string) => change({ [field]: text }),
+  });
+  const unchanged = Object.keys(body).length === 0 ? t('unchanged') : undefined;
+  return (
+    <ActionDialog
+      isForm
+      title={t('dialogTitle', { name: stack })}
+      description={t(settings === null ? 'dialogText' : 'changeText')}
+      confirm={t(settings === null ? 'confirmOn' : 'save')}
+      blocked={invalid[0] === undefined ? unchanged : t(`errors.${invalid[0]}`)}
+      action={action}
+      onClose={onClose}
+    >
+      <TextField {...bind('domain')} example="preview.example.com" mono autoFocus autoCapitalize="none" />
+      <Checkbox
+        label={t('pullRequests')}
+        hint={t('pullRequestsHint')}
+        error={errors['pullRequests']}
+        checked={form.pullRequests}
+        onChange={(pullRequests) => change({ pullRequests })}
+      />
+      <div className="grid gap-3 sm:grid-cols-2">
+        <TextField
+          {...bind('token')}
+          {...(hasToken && { hint: t('keepToken') })}
+          type="password"
+          autoComplete="new-password"
+          mono
+        />
+        <SelectField<PreviewForm['forge']>
+          label={t('forge')}
+          hint={t('forgeHint')}
+          error={errors['forge']}
+          value={form.forge}
+          values={hasToken ? FORGES : ['auto', ...FORGES]}
+          name={(forge) => t(`forges.${forge}`)}
+          onChange={(forge) => change({ forge })}
+        />
+      </div>
+      <TextField {...bind('branches')} example="feature/*" mono autoCapitalize="none" />
+      <FoldedFields isInvalid={Object.keys(errors).some((field) => !MAIN_FIELDS.includes(field))}>
+        <AdvancedFields settings={settings} form={form} bind={bind} change={change} />
+      </FoldedFields>
+    </ActionDialog>
+  );
+}
+
+interface AdvancedFieldsProps extends Pick<PreviewsDialogProps, 'settings'> {
+  readonly form: PreviewForm;
+  readonly bind: (field: TextKey) => Parameters<typeof TextAreaField>[0];
+  readonly change: (changed: Partial<PreviewForm>) => void;
+}
+
+function AdvancedFields({ settings, form, bind, change }: AdvancedFieldsProps) {
+  const t = useTranslations('previews');
+  const g = useTranslations('stackGit');
+  const { removedVariables: removed } = form;
+  const text = (field: TextKey) => {
+    const { label, hint, error, value, onChange } = bind(field);
+    return <TextField key={field} {...{ label, hint, error, value, onChange }} mono autoCapitalize="none" />;
+  };
+  return (
+    <>
+      <div className="grid gap-x-3 gap-y-4 sm:grid-cols-2">
+        {(['project', 'maxCount', 'expireAfterMs', 'sleepAfterMs', 'baseBranch', 'basicAuth'] as const).map(
+          text,
+        )}
+      </div>
+      {text('apiUrl')}
+      {settings?.forge === undefined ? null : (
+        <Checkbox
+          label={t('removeToken')}
+          checked={form.isTokenRemoved}
+          onChange={(isTokenRemoved) => change({ isTokenRemoved })}
+        />
+      )}
+      <TextAreaField {...bind('paths')} rows={2} />
+      <TextAreaField {...bind('variableChanges')} rows={2} />
+      {settings?.variableNames.map((name) => (
+        <Checkbox
+          key={name}
+          label={g('removeVariable', { name })}
+          checked={removed.includes(name)}
+          onChange={(isRemoved) =>
+            change({
+              removedVariables: isRemoved ? [...removed, name] : removed.filter((each) => each !== name),
+            })
+          }
+        />
+      ))}
+      {text('seed')}
+      {form.seed.trim() === '' ? null : (
+        <>
+          {text('scrubService')}
+          <TextAreaField {...bind('scrubCommand')} rows={2} />
+        </>
+      )}
+    </>
+  );
+}
