@@ -8,7 +8,7 @@ import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type HistoryRecord } from '@skep/model';
 
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
-import { TestApiServer, type RequestOptions, type TestResponse } from './test-api-server.ts';
+import { TestApiServer, sendOverSocket, type RequestOptions, type TestResponse } from './test-api-server.ts';
 
 const REPOSITORY = 'registry.example/team/app';
 
@@ -114,6 +114,13 @@ test('accepts a signature, but not with a tag that it does not cover', async () 
   expect((await call('', { raw: `${raw} `, headers })).status).toBe(403);
   expect((await call('?tag=2', { raw, headers })).text).toMatch(/signature does not cover the tag/);
   expect((await call('', { raw, headers })).json).toMatchObject({ result: 'updated' });
+});
+
+test('accepts a signature on the local socket, to which a reverse proxy can forward', async () => {
+  const body = '{"action":"published"}';
+  const headers = { 'x-gitea-signature': createHmac('sha256', webhook.secret).update(body).digest('hex') };
+  const request = { method: 'POST', path: webhook.path, headers, body };
+  expect((await sendOverSocket(follower.config.socketPath, request)).status).toBe(200);
 });
 
 test('the secret ends with a rotation, the removal of the webhook, or the service', async () => {

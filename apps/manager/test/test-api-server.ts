@@ -212,7 +212,7 @@ interface SocketRequest {
   readonly body?: string;
 }
 
-async function sendOverSocket(socketPath: string, request: SocketRequest): Promise<HttpResponse> {
+export async function sendOverSocket(socketPath: string, request: SocketRequest): Promise<HttpResponse> {
   const { request: httpRequest } = await import('node:http');
   return new Promise((resolve, reject) => {
     const { method, path, headers, body } = request;

@@ -1,6 +1,6 @@
 import express, { type NextFunction, type Request, type RequestHandler, type Response } from 'express';
 
-import { Bytes, type Access } from '@skep/contract';
+import { API_PREFIX, Bytes, type Access } from '@skep/contract';
 import { SwarmError, errorMessage, isRecord, isSwarmError } from '@skep/kernel';
 
 import { assertSignedIn } from '../access/authorization.ts';
@@ -101,12 +101,13 @@ function denialOf(
 }
 
 /**
- * Returns the access that a request requires, or undefined if its body is not read. The only routes outside the
- * endpoint table are those between managers.
+ * Returns the access that a request requires, or undefined if its body is not read. The routes outside the endpoint
+ * table are those between managers, and the webhooks, which read their own bodies.
  */
 function accessOf(request: Request): Access | undefined {
   const endpoint = endpointOf(request.method, request.path);
-  return endpoint?.access ?? (contextOf(request).listener === 'local' ? 'signed-in' : undefined);
+  const isInternal = contextOf(request).listener === 'local' && !request.path.startsWith(API_PREFIX);
+  return endpoint?.access ?? (isInternal ? 'signed-in' : undefined);
 }
 
 export function abortedBody(): SwarmError {
