@@ -233,6 +233,8 @@ const folderLayers = {
     'redeploy',
     'certificates',
     'gitops',
+    'forge',
+    'previews',
     'health',
     'notifications',
     'sso',
@@ -439,9 +441,9 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^libs/controlplane/src/',
-        pathNot: ['^libs/controlplane/src/features/(stacks|gitops)/', TESTS],
+        pathNot: ['^libs/controlplane/src/features/(stacks|gitops|previews)/', TESTS],
       },
-      to: { path: '^libs/(compose/|controlplane/src/features/(stacks|gitops)/)' },
+      to: { path: '^libs/(compose/|controlplane/src/features/(stacks|gitops|previews)/)' },
     },
     {
       name: 'pure-packages-do-no-io',

@@ -246,6 +246,18 @@ const SINGLE = {
       seconds: integer('duration of each round of requests or uploads', 3),
     },
   },
+  traffic: {
+    entry: 'docker-dev/bench/traffic-bench.ts',
+    summary: 'Measure the wake of a sleeping service, and the abort and the share of a canary',
+    needsRoot: true,
+    options: {
+      json,
+      only: only('wake', 'abort', 'weights'),
+      wakes: integer('number of sleeping services', 12, { max: 100 }),
+      aborts: integer('number of failing canaries', 5),
+      requests: integer('requests at each share', 9000, { max: 1_000_000 }),
+    },
+  },
 };
 
 export const BENCHMARKS = {

@@ -25,6 +25,7 @@ import { registerNotification } from './commands/notification.ts';
 import { registerPayload } from './commands/payload/payload.ts';
 import { registerSops, registerVault } from './commands/payload/secret-sources.ts';
 import { registerPortForward } from './commands/port-forward/port-forward.ts';
+import { registerPreview } from './commands/preview/preview.ts';
 import { registerProject } from './commands/project/project.ts';
 import { addAllProjects } from './commands/project/scope.ts';
 import { registerProxy } from './commands/proxy.ts';
@@ -77,6 +78,7 @@ export function createProgram(): Command {
   registerSchedule(program);
   registerStack(program);
   registerDeployment(program);
+  registerPreview(program);
   registerTemplate(program);
   registerTask(program);
   registerPayload(program, 'secret');
@@ -113,6 +115,11 @@ export function createProgram(): Command {
   registerContext(program);
   registerMachine(program);
   registerCompletion(program);
+  configureParsing(program);
+  return program;
+}
+
+function configureParsing(program: Command): void {
   for (const group of program.commands) {
     for (const command of [group, ...group.commands]) {
       const alias = command === group ? undefined : SUBCOMMAND_ALIASES[command.name()];
@@ -133,5 +140,4 @@ export function createProgram(): Command {
   allowBooleanValues(program);
   acceptLegacyNames(program);
   convertUsageErrors(program);
-  return program;
 }

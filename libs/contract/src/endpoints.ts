@@ -19,6 +19,7 @@ import { heartbeatEndpoints } from './endpoints/heartbeat.ts';
 import { imageEndpoints } from './endpoints/images.ts';
 import { nodeEndpoints } from './endpoints/nodes.ts';
 import { notificationEndpoints } from './endpoints/notifications.ts';
+import { previewEndpoints } from './endpoints/previews.ts';
 import { projectEndpoints } from './endpoints/projects.ts';
 import { pruneEndpoints } from './endpoints/prune.ts';
 import { quotaEndpoints } from './endpoints/quotas.ts';
@@ -37,6 +38,7 @@ import { stackGitEndpoints } from './endpoints/stack-git.ts';
 import { stackMoveEndpoints } from './endpoints/stack-moves.ts';
 import { stackRestoreEndpoints } from './endpoints/stack-restores.ts';
 import { stackEndpoints } from './endpoints/stacks.ts';
+import { stagedUpdateEndpoints } from './endpoints/staged-updates.ts';
 import { systemEndpoints } from './endpoints/system.ts';
 import { taskEndpoints } from './endpoints/tasks.ts';
 import { templateEndpoints } from './endpoints/templates.ts';
@@ -93,6 +95,8 @@ export type Endpoints = typeof sessionEndpoints &
   typeof registryEndpoints &
   typeof stackEndpoints &
   typeof stackGitEndpoints &
+  typeof stagedUpdateEndpoints &
+  typeof previewEndpoints &
   typeof stackRestoreEndpoints &
   typeof stackMoveEndpoints &
   typeof templateEndpoints &
@@ -124,6 +128,8 @@ export const ENDPOINTS: Endpoints = {
   ...autoscaleEndpoints,
   ...quotaEndpoints,
   ...secretSourceEndpoints,
+  ...stagedUpdateEndpoints,
+  ...previewEndpoints,
   ...findingEndpoints,
   ...rebalanceEndpoints,
   ...domainEndpoints,

@@ -217,3 +217,5 @@ export {
   isProjectPermission,
 } from './schemas/project-permissions.ts';
 export type { SopsKeysView, VaultView } from './endpoints/secret-sources.ts';
+export type { StagedUpdateView } from './endpoints/staged-updates.ts';
+export type { PreviewView, PreviewsView } from './endpoints/previews.ts';

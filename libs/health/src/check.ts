@@ -4,6 +4,7 @@ import type {
   HeartbeatStatus,
   ManagerReport,
   Node,
+  PreviewHealth,
   Secret,
   Service,
   SsoStatus,
@@ -68,6 +69,8 @@ export interface Observations {
     | undefined;
   /** Returns undefined until this leader has checked a secret from Vault. */
   readonly vaultCheckOf?: (secret: Secret) => VaultCheck | undefined;
+  /** Returns undefined until this leader follows the previews of a stack. */
+  readonly previewHealthOf?: (stack: string) => PreviewHealth | undefined;
   readonly usage: Usage;
   readonly autoscalers?: readonly AutoscaleStatus[];
   readonly managers?: readonly ManagerReport[];

@@ -68,6 +68,8 @@ const PendingService = z.strictObject({
   /** Its `pre_start` run belongs to an earlier deployment. */
   hasMigrated: z.literal(true).optional(),
   hasFailed: z.literal(true).optional(),
+  /** The step of a staged update that was logged last. */
+  step: z.string().optional(),
 });
 export type PendingService = z.infer<typeof PendingService>;
 

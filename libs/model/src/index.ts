@@ -212,16 +212,7 @@ export {
   type QuotaResource,
 } from './quota.ts';
 export { ObjectName, PayloadName } from './name.ts';
-export {
-  CustomRole,
-  Project,
-  ProjectName,
-  RoleBinding,
-  RoleName,
-  Share,
-  SharedKind,
-  BindingKind,
-} from './project.ts';
+export { CustomRole, Project, RoleBinding, Share, SharedKind, BindingKind } from './project.ts';
 export {
   ALL_PROJECTS,
   DEFAULT_PROJECT,
@@ -508,3 +499,7 @@ export {
   type VaultCheck,
   type VaultConnection,
 } from './vault.ts';
+export { Preview, PreviewHead, PreviewState, type PreviewHealth } from './preview.ts';
+export { ForgeKind, ForgeRepository, PREVIEW_DEFAULTS, PreviewOptions } from './preview-settings.ts';
+export { PreviewSettings } from './stack-git.ts';
+export { ProjectName, RoleName } from './slug-names.ts';

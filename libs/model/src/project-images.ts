@@ -2,8 +2,8 @@ import { defined } from '@skep/kernel';
 
 import type { ContainerSpec } from './container-spec.ts';
 import { DEFAULT_PROJECT, projectOfName, qualifiedName } from './project-names.ts';
-import { ProjectName } from './project.ts';
 import { imageRepositoryOf } from './registry-credentials.ts';
+import { ProjectName } from './slug-names.ts';
 
 const DOCKER_HUB = 'docker.io';
 

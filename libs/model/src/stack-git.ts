@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { BuildTimeoutMs } from './build.ts';
+import { ForgeRepository, PreviewOptions } from './preview-settings.ts';
 
 /** The principal that Git sync deploys as. Its permissions are evaluated at each deploy. */
 export const StackGitOwner = z.strictObject({
@@ -23,6 +24,15 @@ export const StackGitBuild = z.strictObject({
   timeoutMs: BuildTimeoutMs.optional(),
 });
 export type StackGitBuild = z.infer<typeof StackGitBuild>;
+
+export const PreviewSettings = z.strictObject({
+  ...PreviewOptions.shape,
+  forge: z.strictObject({ ...ForgeRepository.shape, encryptedToken: z.string() }).optional(),
+  /** Previews are deployed with at most the permissions of a deployer, and only as long as this principal has them. */
+  owner: StackGitOwner,
+  setAtMs: z.int(),
+});
+export type PreviewSettings = z.infer<typeof PreviewSettings>;
 
 export const GitCommit = z.strictObject({ id: z.string(), subject: z.string() });
 export type GitCommit = z.infer<typeof GitCommit>;
@@ -50,6 +60,8 @@ export const StackGit = z.strictObject({
   build: StackGitBuild.optional(),
   owner: StackGitOwner,
   setAtMs: z.int(),
+  /** They end when the address changes. */
+  previews: PreviewSettings.optional(),
   /** The SSH host keys in `known_hosts` format. They are pinned at the first connection (trust on first use). */
   hostKeys: z.string().optional(),
   /** The last deployed commit, with the time and the resulting stack revision. */

@@ -222,6 +222,8 @@ export const VERSION_GATES = {
   sleep: { manager: 8 },
   /** `Service.stagedUpdate`. An older leader would give the new revision all traffic. */
   stagedUpdates: { manager: 8 },
+  /** `StackGit.previews`, and the kind `preview`. */
+  previews: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

@@ -8,12 +8,14 @@ import { healthEn } from './health-en.ts';
 import { imageWatchEn } from './image-watch-en.ts';
 import { noticesEn } from './notices-en.ts';
 import { POLICIES_EN } from './policies-en.ts';
+import { previewsEn } from './previews-en.ts';
 import { quotasEn } from './quotas-en.ts';
 import { readinessEn } from './readiness-en.ts';
 import { replicationEn } from './replication-en.ts';
 import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
 import { setupEn } from './setup-en.ts';
+import { trafficEn } from './traffic-en.ts';
 import { USAGE_EN } from './usage-en.ts';
 import { vaultEn } from './vault-en.ts';
 import { volumesEn } from './volumes-en.ts';
@@ -26,6 +28,8 @@ import { volumesEn } from './volumes-en.ts';
 export const en = {
   effects: effectsEn,
   problems: {
+    ...previewsEn.problems,
+    ...trafficEn.problems,
     ...failoverEn.problems,
     ...readinessEn.problems,
     ...autoscaleEn.problems,
@@ -180,6 +184,8 @@ export const en = {
     'cluster.files': 'Low on inodes on {node}: {free} of {size} free.',
   },
   next: {
+    ...previewsEn.next,
+    ...trafficEn.next,
     ...failoverEn.next,
     ...readinessEn.next,
     ...autoscaleEn.next,
@@ -351,6 +357,7 @@ export const en = {
   },
   /** Event messages, by action. `{by}` is the actor, and `{place}` is the task's slot name. */
   events: {
+    ...trafficEn.events,
     ...failoverEn.events,
     ...autoscaleEn.events,
     ...certificatesEn.events,

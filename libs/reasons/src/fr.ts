@@ -8,6 +8,7 @@ import { healthFr } from './health-fr.ts';
 import { imageWatchFr } from './image-watch-fr.ts';
 import { noticesFr } from './notices-fr.ts';
 import { POLICIES_FR } from './policies-fr.ts';
+import { previewsFr } from './previews-fr.ts';
 import { quotasFr } from './quotas-fr.ts';
 import { readinessFr } from './readiness-fr.ts';
 import { replicationFr } from './replication-fr.ts';
@@ -15,6 +16,7 @@ import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import { setupFr } from './setup-fr.ts';
 import type { Texts } from './texts.ts';
+import { trafficFr } from './traffic-fr.ts';
 import { USAGE_FR } from './usage-fr.ts';
 import { vaultFr } from './vault-fr.ts';
 import { volumesFr } from './volumes-fr.ts';
@@ -22,6 +24,8 @@ import { volumesFr } from './volumes-fr.ts';
 export const fr: Texts = {
   effects: effectsFr,
   problems: {
+    ...previewsFr.problems,
+    ...trafficFr.problems,
     ...failoverFr.problems,
     ...readinessFr.problems,
     ...autoscaleFr.problems,
@@ -184,6 +188,8 @@ export const fr: Texts = {
     'cluster.files': 'Inodes bientôt épuisés sur {node} : {free} libres sur {size}.',
   },
   next: {
+    ...previewsFr.next,
+    ...trafficFr.next,
     ...failoverFr.next,
     ...readinessFr.next,
     ...autoscaleFr.next,
@@ -364,6 +370,7 @@ export const fr: Texts = {
     'manager.lost': 'Injoignable.',
   },
   events: {
+    ...trafficFr.events,
     ...failoverFr.events,
     ...autoscaleFr.events,
     ...certificatesFr.events,

@@ -1,7 +1,8 @@
 import { completionsOf } from '@skep/model/job-completions';
 import { runsInProgress } from '@skep/model/schedule-labels';
-import { isRunSkipped } from '@skep/model/service-revisions';
+import { isRunSkipped, isSuspended } from '@skep/model/service-revisions';
 
+import { activeStageOf, liveReplicasOf, liveTasksOf } from '@skep/model/staged-update';
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { isWaitingForDownNode, isWaitingForPredecessor } from './failover.ts';
 import { preStartState } from './pre-start.ts';
@@ -29,6 +30,7 @@ import {
   type CrashLoop,
 } from './slot-health.ts';
 import { slotsOf, type Slot } from './slots.ts';
+import { stageState } from './stage-state.ts';
 import {
   isEnded,
   isActive,
@@ -75,7 +77,7 @@ export function desiredCount(service: ServiceFacts, slots: readonly Slot[]): num
   }
   switch (mode.type) {
     case 'replicated':
-      return mode.replicas;
+      return activeStageOf(service) === undefined ? mode.replicas : liveReplicasOf(service);
     case 'replicated-job':
       return completionsOf(service.spec);
     case 'global':
@@ -336,7 +338,9 @@ function stateOf(service: ServiceFacts, facts: SlotCounts, updated: number, nowM
   }
   return (
     dependencyState(service, facts) ??
-    updateState(service, facts, updated) ??
+    (activeStageOf(service) === undefined || pausedBy(service) !== undefined
+      ? updateState(service, facts, updated)
+      : stageState(service, facts.healthy >= facts.desired || (facts.isInGrace && facts.looping === 0))) ??
     waitingState(facts) ??
     healthState(service, facts)
   );
@@ -362,14 +366,11 @@ function withMissingSlots(bar: readonly Family[], desired: number): Family[] {
   );
 }
 
-/** A service of a stopped stack has no problems. It is stopping until its last task has ended. */
-function stoppedSummary({ spec }: ServiceFacts, tasks: readonly TaskFacts[]): ServiceSummary {
+/** A stopped or sleeping service has no problems. It is stopping until its last task has ended. */
+function stoppedSummary({ spec, stopped }: ServiceFacts, tasks: readonly TaskFacts[]): ServiceSummary {
+  const label = tasks.every((task) => isEnded(task)) ? 'service.stopped' : 'service.stopping';
   return {
-    state: view(
-      'off',
-      'stopped',
-      tasks.every((task) => isEnded(task)) ? 'service.stopped' : 'service.stopping',
-    ),
+    state: view('off', 'stopped', stopped === undefined ? 'service.sleeping' : label),
     desired: 0,
     healthy: 0,
     slots: [],
@@ -407,12 +408,22 @@ export function summarise(
   nodeOf: NodeLookup,
   nowMs: number,
 ): ServiceSummary {
-  if (service.stopped !== undefined && service.pendingDelete !== true) {
+  if (isSuspended(service) && service.pendingDelete !== true) {
     return stoppedSummary(service, tasks);
   }
   if (isRunSkipped(service) && service.pendingDelete !== true) {
     return skippedSummary(service, tasks);
   }
+  // A revision on trial must not hide an outage of the one that serves.
+  return summariseLive(service, liveTasksOf(service, tasks), nodeOf, nowMs);
+}
+
+function summariseLive(
+  service: ServiceFacts,
+  tasks: readonly TaskFacts[],
+  nodeOf: NodeLookup,
+  nowMs: number,
+): ServiceSummary {
   const all = slotsOf(tasks.filter((task) => isOfCurrentRun(service, task)));
   const slots = all.filter((slot) => slot.current !== undefined);
   const isJob = service.spec.mode.type.endsWith('-job');

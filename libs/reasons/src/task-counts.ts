@@ -1,6 +1,6 @@
 import type { Task } from '@skep/model';
 import { completionsOf } from '@skep/model/job-completions';
-import { isRunSkipped } from '@skep/model/service-revisions';
+import { isRunSkipped, isSuspended } from '@skep/model/service-revisions';
 
 import { taskFacts, type NodeLookup, type ServiceFacts } from './facts.ts';
 import { desiredCount, type ServiceSummary } from './service-state.ts';
@@ -24,7 +24,7 @@ export function countTasks(service: ServiceFacts, tasks: readonly Task[], nodeOf
     const node = status.state === 'running' ? nodeOf(nodeId) : undefined;
     return node !== undefined && node.status.state !== 'down';
   }).length;
-  if (service.stopped !== undefined) {
+  if (isSuspended(service)) {
     return { running, desired: 0 };
   }
   if (isRunSkipped(service)) {

@@ -203,6 +203,9 @@ export function stackState(services: readonly ViewState[]): ViewState {
   if (worst.family === 'off' && services.some(({ label }) => STOPPED_LABELS.includes(label))) {
     return view('off', 'stopped', 'stack.stopped');
   }
+  if (worst.family === 'off' && services.some(({ label }) => label === 'service.sleeping')) {
+    return view('off', 'stopped', 'stack.sleeping');
+  }
   const { glyph, label } = STACK_STATES[worst.family];
   const count = services.filter(({ family }) => family === worst.family).length;
   return view(worst.family, glyph, label, { count });

@@ -103,6 +103,7 @@ test('marks the kinds that older managers do not know as ignorable', () => {
     'auditCursor',
     'stackMove',
     'volumeSet',
+    'preview',
   ]);
 });
 

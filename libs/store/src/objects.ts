@@ -13,6 +13,7 @@ import type {
   Login,
   Network,
   Node,
+  Preview,
   Project,
   Secret,
   Service,
@@ -59,6 +60,7 @@ export interface ObjectOf {
   project: Project;
   stackMove: StackMove;
   volumeSet: VolumeSet;
+  preview: Preview;
 }
 
 export type Kind = keyof ObjectOf;
@@ -93,6 +95,7 @@ export const KINDS = [
   'project',
   'stackMove',
   'volumeSet',
+  'preview',
 ] as const satisfies readonly Kind[];
 
 /**
@@ -123,6 +126,7 @@ const MERGED: ReadonlySet<string> = new Set<Kind>([
   'auditCursor',
   'stackMove',
   'volumeSet',
+  'preview',
 ]);
 
 export function isIgnorable(kind: string): boolean {
@@ -184,6 +188,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   auditCursor: 'audit forwarding cursor',
   project: 'project',
   stackMove: 'stack move',
+  preview: 'preview',
 };
 
 /** Returns an object's name for messages, or its ID if it has none. */

@@ -84,6 +84,7 @@ const OWNERS: { readonly [K in Kind]: (object: ObjectOf[K], tx: Lookup) => Owner
   stack: ({ name }) => ({ name, stack: name }),
   stackRestore: ({ stack }) => ({ name: stack, stack }),
   stackMove: ({ stack }) => ({ name: stack, stack }),
+  preview: ({ source }) => ({ name: source, stack: source }),
   deployment: ({ name, stack }) => ({ name, stack }),
   volume: byVolume,
   volumeTransfer: ({ volumes: [first], fromNodeId }, tx) => byCopy(tx, fromNodeId, first?.name),

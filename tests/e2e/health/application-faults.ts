@@ -179,6 +179,27 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     },
   },
   {
+    title: 'the Git server of a stack with previews is unreachable',
+    check: 'previews',
+    controllers: ['PreviewController'],
+    code: 'preview.serverFailing',
+    subject: 'wiki',
+    inject: async (cluster) => {
+      const git = new GitServer();
+      await git.start(await listenInLab(cluster.lab, cluster.lab.switch.clientAddress));
+      cluster.defer(() => git.stop());
+      git.commit({ 'compose.yaml': composeOf({ image: cluster.image }) }, 'Start', 'wiki');
+      await cluster.swarm(`stack deploy --git ${git.address('wiki')} wiki`);
+      cluster.defer(() => cluster.swarm('stack rm wiki'));
+      git.login = 'ann:changed';
+      await cluster.swarm('preview enable --domain preview.test --no-pull-requests --branch next wiki');
+      return () => {
+        git.login = undefined;
+        return cluster.swarm('preview sync wiki');
+      };
+    },
+  },
+  {
     title: 'a release fails, and its stack is rolled back',
     check: 'stacks',
     controllers: ['DeploymentController', 'ReleaseController'],

@@ -4,7 +4,7 @@ import { SwarmError, defined } from '@skep/kernel';
 import { note, print, printList, printObject, type ListOptions } from '../terminal/output.ts';
 import { promptSecret } from '../terminal/prompts.ts';
 import type { Command } from './command.ts';
-import { readFirstLine, readText } from './notification.ts';
+import { readFirstLine, readText } from './read-bytes.ts';
 
 interface HookFlags {
   readonly statusUrl?: string;

@@ -4,7 +4,7 @@ import { SwarmError, defined, errorMessage, formatDurationMs, parseDurationMs, u
 import { ago, note, print, printList, type ListOptions } from '../terminal/output.ts';
 import { promptSecret } from '../terminal/prompts.ts';
 import type { Command } from './command.ts';
-import { readFirstLine, readText } from './notification.ts';
+import { readFirstLine, readText } from './read-bytes.ts';
 
 export function registerHeartbeat(program: Command): void {
   const group = program.command('heartbeat').description('manage the heartbeat URL for an external monitor');

@@ -1,13 +1,12 @@
-import { readFileSync } from 'node:fs';
-
 import type { BodyOf, NotificationChannelView } from '@skep/contract';
-import { SwarmError, defined, errorMessage, parseHostPort } from '@skep/kernel';
+import { SwarmError, defined, parseHostPort } from '@skep/kernel';
 import { NotificationKind } from '@skep/model';
 
 import { terminalLanguage } from '../terminal/locale.ts';
 import { ago, note, print, printList, type ListOptions } from '../terminal/output.ts';
 import { promptSecret } from '../terminal/prompts.ts';
 import { collect, type Command } from './command.ts';
+import { readFirstLine, readText } from './read-bytes.ts';
 
 type Body = BodyOf<'putNotificationChannel'>;
 type Destination = Body['destination'];
@@ -194,20 +193,6 @@ function isSameAccount(
     existing.destination.username === username &&
     existing.destination.caPem === (caFile === undefined ? undefined : readText(caFile))
   );
-}
-
-export function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    throw new SwarmError('invalid_argument', `cannot read ${path}: ${errorMessage(error)}`, {
-      cause: error,
-    });
-  }
-}
-
-export function readFirstLine(path: string | undefined): string | undefined {
-  return path === undefined ? undefined : (readText(path).split('\n')[0] ?? '').trim();
 }
 
 /** Converts flags to a channel. @throws SwarmError `invalid_argument` that names the missing flag. */

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { SwarmError, decodeText, errorMessage, unwrap } from '@skep/kernel';
 
 /** Reads a file, or stdin for `-`. @throws SwarmError `not_found` if it cannot be read. */
 export function readBytes(file: string): Buffer {
@@ -23,4 +23,13 @@ export function readFlagFile(flag: string, path: string): string {
 /** Like {@link readFlagFile}, without the final line break. */
 export function readSecretFile(flag: string, path: string): string {
   return readFlagFile(flag, path).replace(/\r?\n$/, '');
+}
+
+/** Reads a text file and detects its encoding. @throws SwarmError that names the file. */
+export function readText(file: string): string {
+  return unwrap(decodeText(readBytes(file), file === '-' ? 'standard input' : file));
+}
+
+export function readFirstLine(file: string | undefined): string | undefined {
+  return file === undefined ? undefined : (readText(file).split('\n')[0] ?? '').trim();
 }

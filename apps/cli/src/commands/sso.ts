@@ -6,7 +6,7 @@ import { parseMilliseconds } from '../flags/parse.ts';
 import { ago, print, printObject } from '../terminal/output.ts';
 import { promptSecret, requireConfirmation } from '../terminal/prompts.ts';
 import { collect, type Command } from './command.ts';
-import { readFirstLine, readText } from './notification.ts';
+import { readFirstLine, readText } from './read-bytes.ts';
 
 type Changes = BodyOf<'patchSso'>;
 

@@ -31,6 +31,8 @@ const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   filter: ['name=web', 'web'],
   format: ['{{.Name}}', 'wide'],
   group: ['video', ''],
+  id: ['7', ''],
+  'path#key': ['secret/shop#password', 'secret/shop'],
   'hh:mm': ['03:30', '3 am'],
   'host:port': ['mail.example.com:587', ''],
   'http-url': ['http://api.example.com/ips/7', 'api.example.com'],

@@ -2,8 +2,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { LINEARIZABLE } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
-import { blockingPreStart, isTerminalState, type Task } from '@skep/model';
+import { blockingPreStart, isTerminalState, type StagedUpdate, type Task } from '@skep/model';
 
+import { activeStageOf } from '@skep/model/staged-update';
 import type { Connection } from '../connection/connection.ts';
 import { languageHeader, terminalReader } from '../terminal/locale.ts';
 import { note } from '../terminal/output.ts';
@@ -47,7 +48,8 @@ interface Failure {
 }
 
 /**
- * Shows the progress of services until all have converged and are stable. Scheduled jobs and stopped services have nothing to wait for.
+ * Shows the progress of services until all have converged and are stable. Scheduled jobs and stopped services have nothing to wait for,
+ * and neither has an update that a user must promote.
  * @throws SwarmError with a one-line reason per service: a paused or rolled back update, an exhausted restart policy, a
  * crash loop, a failed dependency, or a timeout (`deadline_exceeded`).
  */
@@ -55,7 +57,7 @@ export async function converge(
   connection: Connection,
   services: readonly ServiceTarget[],
   { isQuiet, limitMs, hasFailed }: ConvergeOptions,
-): Promise<void> {
+): Promise<'converged' | 'awaitingPromotion'> {
   const line = new ProgressLine(!isQuiet);
   for (const { spec, schedule, stopped } of services) {
     if (stopped !== undefined) {
@@ -102,6 +104,7 @@ export async function converge(
       lines.flat().join('\n'),
     );
   }
+  return waiters.some(({ awaitsPromotion }) => awaitsPromotion) ? 'awaitingPromotion' : 'converged';
 }
 
 function blockedFailure(name: string, reason: string): Failure {
@@ -138,6 +141,15 @@ class ServiceWaiter {
     return this.#observed;
   }
 
+  get awaitsPromotion(): boolean {
+    return this.#stage?.waitsFor === 'promotion';
+  }
+
+  get #stage(): StagedUpdate | undefined {
+    const view = this.#observed?.view;
+    return view?.specVersion === this.#target.specVersion ? activeStageOf(view) : undefined;
+  }
+
   /** Describes a service whose wait was aborted. */
   async abandon(): Promise<string[]> {
     const convergence = this.#status;
@@ -168,6 +180,13 @@ class ServiceWaiter {
     if (convergence.state === 'failed') {
       await this.#showDetails(convergence);
       return { code: convergence.code, message: `service ${name}: ${convergence.reason}` };
+    }
+    if (this.awaitsPromotion) {
+      this.#line.clear();
+      note(
+        `${name}: waiting for promotion; run "swarm service promote ${name}" or "swarm service rollback ${name}"`,
+      );
+      return 'converged';
     }
     if (convergence.state === 'converged') {
       this.#convergedSinceMs ??= nowMs;
@@ -210,7 +229,7 @@ class ServiceWaiter {
         : blockedFailure(name, blocked);
     }
     const isBusy =
-      volume !== undefined || this.#isRunningSteps() || (mode.type.endsWith('-job') && task === undefined);
+      volume !== undefined || this.#isTimedByLeader() || (mode.type.endsWith('-job') && task === undefined);
     const expiry = this.#deadline.check(convergence.text, { hasReason: task !== undefined, isBusy }, nowMs);
     if (expiry === undefined) {
       return 'waiting';
@@ -219,9 +238,12 @@ class ServiceWaiter {
     return { code: 'deadline_exceeded', message: `service ${name}: ${expiry}: ${convergence.text}${reason}` };
   }
 
-  /** The leader ends a run at its deadline. */
-  #isRunningSteps(): boolean {
-    return blockingPreStart(this.#observed?.view ?? {})?.state === 'running';
+  /** The leader ends a `pre_start` run at its deadline, and the step of a canary after its duration. */
+  #isTimedByLeader(): boolean {
+    return (
+      blockingPreStart(this.#observed?.view ?? {})?.state === 'running' ||
+      this.#stage?.waitsFor === 'duration'
+    );
   }
 
   async #lastLines(convergence: Convergence): Promise<string[]> {

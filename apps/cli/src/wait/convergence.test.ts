@@ -269,3 +269,38 @@ describe('an update alongside the last good revision', () => {
     );
   });
 });
+
+describe('staged updates and sleep', () => {
+  const stage = {
+    strategy: 'blue-green',
+    specVersion: 5,
+    firstVersion: 5,
+    liveVersion: 5,
+    weight: 100,
+    target: 100,
+    waitsFor: 'cleanup',
+    sinceMs: 0,
+  } as const;
+  const old = aTask('running', { id: 'old', specVersion: 4 });
+
+  test('the wait shows the step of a canary', () => {
+    const stagedUpdate = { ...stage, liveVersion: 0, weight: 10, waitsFor: 'traffic' } as const;
+    const view = aService({ stagedUpdate, updateStatus: updateStatusOf('updating'), tasks: { running: 2, desired: 1 } });
+    expect(evaluate(view, [old, aTask('running')])).toEqual({
+      state: 'waiting',
+      text: 'canary at 10%, waiting for more traffic',
+    });
+  });
+
+  test('old tasks that are kept for a rollback do not count as replicas', () => {
+    const view = (running: number) => aService({ stagedUpdate: stage, tasks: { running, desired: 1 } });
+    expect(evaluate(view(1), [old, aTask('preparing')])).toMatchObject({ state: 'waiting', text: '0/1 running' });
+    expect(evaluate(view(2), [old, aTask('running')])).toMatchObject({ state: 'converged', text: '1/1 running' });
+    expect(evaluate(view(2), [{ ...old, desiredState: 'shutdown' }, aTask('running')]).state).toBe('waiting');
+  });
+
+  test('a sleeping service has converged', () => {
+    const view = aService({ sleeping: { sinceMs: 0 }, tasks: { running: 0, desired: 0 } });
+    expect(evaluate(view)).toMatchObject({ state: 'converged', text: 'sleeping' });
+  });
+});

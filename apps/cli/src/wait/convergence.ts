@@ -18,6 +18,8 @@ import {
   type Reader,
 } from '@skep/reasons';
 
+import { activeStageOf, taskRoleOf } from '@skep/model/staged-update';
+import { formatStage } from '../terminal/stage-text.ts';
 import { formatStopped } from '../terminal/stopped-text.ts';
 import {
   describeTask,
@@ -65,10 +67,10 @@ export type Convergence =
     };
 
 export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnapshot): Convergence {
-  const snapshot = {
+  const snapshot = withoutSpares({
     ...observed,
     tasks: observed.tasks.filter((task) => isOfCurrentRun(observed.view, task)),
-  };
+  });
   const { view, tasks, nowMs } = snapshot;
   const text = formatProgress(view) + formatPreparing(snapshot);
   const fail = (code: ErrorCode, reason: string, task?: Task): Convergence =>
@@ -99,6 +101,21 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
   return failure === undefined
     ? waiting(text, task)
     : fail('failed_precondition', failure.reason, failure.task);
+}
+
+/** The old tasks that are kept for a rollback get no traffic, so they are not replicas. */
+function withoutSpares(snapshot: ServiceSnapshot): ServiceSnapshot {
+  const { view, downNodeIds } = snapshot;
+  const tasks = snapshot.tasks.filter(
+    (task) => taskRoleOf(view, task) !== 'spare' || task.desiredState !== 'running',
+  );
+  if (tasks.length === snapshot.tasks.length) {
+    return snapshot;
+  }
+  const running = tasks.filter(
+    ({ status, nodeId }) => status.state === 'running' && !downNodeIds.has(nodeId ?? ''),
+  ).length;
+  return { ...snapshot, tasks, view: { ...view, tasks: { ...view.tasks, running } } };
 }
 
 /** Returns a slot for which waiting longer is pointless. */
@@ -227,7 +244,15 @@ function hasCompleted({ status }: Task): boolean {
   return status.state === 'complete';
 }
 
-function formatProgress({ spec, tasks, updateStatus }: ServiceView): string {
+function formatProgress(view: ServiceView): string {
+  const { spec, tasks, updateStatus } = view;
+  const stage = activeStageOf(view);
+  if (stage !== undefined) {
+    return formatStage(stage);
+  }
+  if (view.sleeping !== undefined) {
+    return 'sleeping';
+  }
   const completedNodes = spec.mode.type.startsWith('global') ? (tasks.completed ?? 0) : 0;
   const total =
     spec.mode.type === 'replicated-job' ? spec.mode.totalCompletions : tasks.desired + completedNodes;

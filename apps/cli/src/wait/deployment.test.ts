@@ -28,6 +28,29 @@ test.each<[string, ErrorCode | undefined, object[], string | undefined]>([
   },
 );
 
+test('the wait ends when an update needs a promotion, although its deployment is in progress', async () => {
+  const service = {
+    id: 'w',
+    specVersion: 2,
+    spec: { name: 'web', mode: { type: 'replicated', replicas: 1 }, task: { container: { image: 'app' } } },
+  } as const;
+  const responses: Record<string, object> = {
+    getService: {
+      ...service,
+      tasks: { running: 2, desired: 1 },
+      updateStatus: { state: 'updating' },
+      stagedUpdate: { specVersion: 2, weight: 0, waitsFor: 'promotion' },
+    },
+    getDeployment: { id: 'd', ...RUNNING },
+  };
+  const call = (name: string): Promise<object> => Promise.resolve(responses[name] ?? { items: [] });
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  onTestFinished(() => stderr.mockRestore());
+  const connection = { client: { call } } as unknown as Connection;
+  await waitForConvergence(connection, [{ ...service, deploymentId: 'd' }], { quiet: true });
+  expect(stderr.mock.calls.join('')).toContain('run "swarm service promote web"');
+});
+
 test('a failed deployment ends the wait for a job that hangs', async () => {
   const mode = { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 } as const;
   const job = {

@@ -41,12 +41,12 @@ export function watchFailure(
 export async function waitForDeployments(
   { client }: Pick<Connection, 'client'>,
   ids: readonly string[],
-  progress: Promise<void>,
+  progress: Promise<unknown>,
   { isQuiet, limitMs }: ConvergeOptions,
 ): Promise<void> {
   const startedMs = performance.now();
   const observed = await progress.then(
-    () => undefined,
+    (result) => (result === 'awaitingPromotion' ? result : undefined),
     (error: unknown) => {
       if (
         isSwarmError(error) &&
@@ -57,6 +57,9 @@ export async function waitForDeployments(
       throw error;
     },
   );
+  if (observed === 'awaitingPromotion') {
+    return;
+  }
   const graceMs = observed?.code === 'deadline_exceeded' ? 0 : RECORD_DELAY_MS;
   const endMs = observed === undefined ? startedMs + (limitMs ?? Infinity) : performance.now() + graceMs;
   const line = new ProgressLine(!isQuiet);

@@ -9,6 +9,7 @@ import type { ReadTx } from '@skep/store';
 
 import {
   ADMIN_GRANTS,
+  confinedGrants,
   deployerPermissionsIn,
   effectivePermissions,
   hostPermissionsIn,
@@ -32,6 +33,13 @@ export type AccessStatus = { readonly grants: Grants } | { readonly ended: strin
  * arrived.
  */
 export function accessStatusOf(tx: ReadTx, principal: Principal, nowMs: number): AccessStatus {
+  const status = unconfinedStatusOf(tx, principal, nowMs);
+  return principal.isConfined === true && 'grants' in status
+    ? { grants: confinedGrants(status.grants, principal.project) }
+    : status;
+}
+
+function unconfinedStatusOf(tx: ReadTx, principal: Principal, nowMs: number): AccessStatus {
   const ended = ssoAccessError(tx, tx.get('user', principal.userId ?? ''), nowMs);
   if (ended !== undefined) {
     return { ended };

@@ -148,6 +148,18 @@ export function tokenGrants(tx: ReadTx, token: ApiToken): Grants {
   };
 }
 
+/** Reduces grants to those of a deployer in one project, who has no host permissions. */
+export function confinedGrants({ stack, permissionsIn }: Grants, project: string | undefined): Grants {
+  const ofDeployer = PROJECT_ROLES.get('deployer') ?? [];
+  return {
+    clusterRole: 'viewer',
+    hasDefaultRole: false,
+    stack,
+    permissionsIn: (each) =>
+      each === project ? permissionsIn(each).filter((one) => ofDeployer.includes(one)) : [],
+  };
+}
+
 /** Returns grants that compute the permissions in each project once. Use them only while the state is unchanged. */
 export function cachedGrants(grants: Grants): Grants {
   const cache = new Map<string, readonly Permission[]>();

@@ -62,7 +62,7 @@ function stackPorts(
 }
 
 /** An automatic rollback restores a revision that was authorized at its deploy, as that of a single service does. */
-function systemCaller({ hostname, newId }: Duties['ports']): Caller {
+export function systemCaller({ hostname, newId }: Duties['ports']): Caller {
   const principal = { ...localPrincipal(hostname, 'system'), id: 'system', name: 'system' };
   return {
     principal,

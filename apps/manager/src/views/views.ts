@@ -210,11 +210,13 @@ export function toStackView(
     };
   });
   const stoppedServices = services.filter(({ stopped }) => stopped !== undefined).length;
+  const sleepingServices = services.filter(({ sleeping }) => sleeping !== undefined).length;
   return {
     ...toStackRow(stack),
     hasSource: stack.source !== undefined,
     services: services.length,
     ...(stoppedServices === 0 ? {} : { stoppedServices }),
+    ...(sleepingServices === 0 ? {} : { sleepingServices }),
     tasks: {
       running: counts.reduce((sum, { running }) => sum + running, 0),
       desired: counts.reduce((sum, { desired }) => sum + desired, 0),

@@ -167,7 +167,10 @@ test('editors get the keys, values and corrections of both forms', () => {
   expect(completionsAt([...nested, 'mesh']).keys).toEqual([]);
   expect(completionsAt([...nested, 'mesh', '80']).words).toEqual(['even', 'local']);
   expect(completionsAt([...labels, 'skep.mesh.80']).words).toEqual(['even', 'local']);
-  expect(completionsAt(['secrets', 's', 'labels']).keys).toMatchObject([{ key: 'skep.git-hosts' }]);
+  expect(completionsAt(['secrets', 's', 'labels']).keys).toMatchObject([
+    { key: 'skep.git-hosts' },
+    { key: 'skep.vault' },
+  ]);
   expect(suggestKeys([...nested, 'domains'])).toEqual(['domain']);
   expect(suggestKeys([...nested, 'domain-a'])).toEqual([]);
   expect(suggestKeys([...labels, 'skep.domains'])).toEqual(['skep.domain']);

@@ -260,6 +260,8 @@ export const StackView = z.strictObject({
   services: z.int().nonnegative(),
   /** Present while the stack is stopped. It is below `services` if a stop or start was interrupted. */
   stoppedServices: z.int().positive().optional(),
+  /** Present while services of the stack sleep. */
+  sleepingServices: z.int().positive().optional(),
   tasks: TaskCounts,
   /** The sum over the stack's services. Absent up to 0.2.0. */
   slots: SlotCounts.optional(),

@@ -19,7 +19,7 @@ export class DevVault {
       `-dev-root-token-id=${this.rootToken}`,
       `-dev-listen-address=${listen}`,
     ];
-    const [program, ...args] = [...prefix, fetchProgram('vault'), 'server', ...flags];
+    const [program = '', ...args] = [...prefix, fetchProgram('vault'), 'server', ...flags];
     this.#child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     this.#started = new Promise((resolve, reject) => {
       let log = '';

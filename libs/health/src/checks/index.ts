@@ -14,6 +14,7 @@ import { checkNetworkPolicies } from './network-policies.ts';
 import { checkDataPath, checkNodes } from './nodes.ts';
 import { checkHeartbeat, checkNotifications } from './notifications.ts';
 import { checkRebalance, checkTransfers, checkUpgrade } from './operations.ts';
+import { checkPreviews } from './previews.ts';
 import { checkQuotas } from './quotas.ts';
 import { checkReplication } from './replication.ts';
 import { checkImageWatches, checkServices } from './services.ts';
@@ -21,6 +22,7 @@ import { checkSettings } from './settings.ts';
 import { checkSso } from './sso.ts';
 import { checkStacks } from './stacks.ts';
 import { checkSubnets } from './subnets.ts';
+import { checkCanaries, checkSleep } from './traffic.ts';
 import { checkUsage } from './usage.ts';
 import { checkVault } from './vault.ts';
 import { checkVolumes } from './volumes.ts';
@@ -33,10 +35,13 @@ export const CHECKS = {
   usage: checkUsage,
   services: checkServices,
   autoscaling: checkAutoscaling,
+  canaries: checkCanaries,
+  sleep: checkSleep,
   quotas: checkQuotas,
   images: checkImageWatches,
   Vault: checkVault,
   stacks: checkStacks,
+  previews: checkPreviews,
   domains: checkDomains,
   'floating IP': checkFloatingIp,
   certificates: checkCertificates,

@@ -1,4 +1,4 @@
-import { availableImageOf } from '@skep/model';
+import { availableImageOf, isSuspended } from '@skep/model';
 import {
   causeReason,
   dependencyReason,
@@ -10,6 +10,7 @@ import {
   type Reason,
 } from '@skep/reasons';
 
+import { activeStageOf } from '@skep/model/staged-update';
 import type { CheckResult, ClusterState, ServiceState } from '../check.ts';
 import type { AlertPolicy, Finding } from '../finding.ts';
 import { serviceSubject } from '../subjects.ts';
@@ -44,7 +45,7 @@ export function checkServices({ services, nodeOf, nowMs }: ClusterState): CheckR
   );
   const unpublished = services.filter(lacksPort);
   return {
-    checked: services.filter(({ service }) => service.stopped === undefined).length,
+    checked: services.filter(({ service }) => !isSuspended(service)).length,
     findings: [
       ...unhealthy.flatMap((each) => taskFindings(each, nodeOf)),
       ...unpublished.flatMap((each) => endpointFindings(each, nowMs)),
@@ -99,8 +100,12 @@ function endpointFindings({ service, summary }: ServiceState, nowMs: number): Fi
   return [{ subject: serviceSubject(service), severity: 'error', reason }];
 }
 
-function progressReason({ service, summary: { healthy, desired, isJob } }: ServiceState): Reason {
+function progressReason({ service, summary: { state, healthy, desired, isJob } }: ServiceState): Reason {
   const params = { self: service.spec.name, healthy: String(healthy), desired: String(desired) };
+  const stage = activeStageOf(service);
+  if (stage !== undefined && state.glyph === 'updating') {
+    return { code: state.label, params: { ...params, weight: String(stage.weight) } };
+  }
   return { code: isJob ? 'service.jobInProgress' : 'service.inProgress', params };
 }
 
@@ -126,9 +131,9 @@ function alertOf({ code }: Reason, { summary }: ServiceState): AlertPolicy {
 }
 
 /** The alert of a service that is unhealthy or updating does not resolve until the outcome is known. */
-function isUnsettled({ summary: { state, isJob, healthy, desired } }: ServiceState): boolean {
+function isUnsettled({ service, summary: { state, isJob, healthy, desired } }: ServiceState): boolean {
   // A paused rollout has a separate alert, and a job that runs often is in progress at most evaluations.
-  return state.glyph === 'paused' && !isJob
+  return (state.glyph === 'paused' && !isJob) || activeStageOf(service) !== undefined
     ? healthy < desired
     : state.label !== 'service.rolledBack' && state.label !== 'service.runInProgress';
 }

@@ -7,6 +7,7 @@ import {
   terminatesTls,
   type Certificate,
   type DomainClaim,
+  type Service,
   type Subject,
   type Task,
 } from '@skep/model';
@@ -16,6 +17,7 @@ import { routeOwnersOf, routeTargetOf, trafficSpecOf, type StoredRouteOwner } fr
 import { stackOf, type Reason } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
+import { liveTasksOf } from '@skep/model/staged-update';
 import type { ClusterState, RouteOutcome } from '../check.ts';
 import { serviceSubject } from '../subjects.ts';
 import { middlewareFinder } from './middleware-reasons.ts';
@@ -95,7 +97,8 @@ function portOf(tx: ReadTx, { owner: { service }, route }: Claim): number {
 }
 
 function listensOn(tx: ReadTx, { owner: { service }, route }: Claim): boolean | undefined {
-  if (service === undefined) {
+  // A service sleeps only after its tasks have listened.
+  if (service === undefined || isAsleep(service)) {
     return true;
   }
   const tasks = tx.tasksByService(service.id).filter(isServingTask);
@@ -109,7 +112,9 @@ function listensOn(tx: ReadTx, { owner: { service }, route }: Claim): boolean | 
 function countTargets(tx: ReadTx, { service }: StoredRouteOwner): number {
   return service === undefined
     ? tx.list('node').filter(({ manager }) => manager?.reachability === 'reachable').length
-    : tx.tasksByService(service.id).filter((task) => isReadyTask(task) && task.networks.length > 0).length;
+    : liveTasksOf(service, tx.tasksByService(service.id)).filter(
+        (task) => isReadyTask(task) && task.networks.length > 0,
+      ).length;
 }
 
 /** Returns the reason code for a route whose latest requests all failed. */
@@ -129,6 +134,9 @@ function failureOf(
   return serving.some(({ startedAtMs = 0 }) => startedAtMs <= failingAtMs) ? 'domain.failing' : undefined;
 }
 
+/** The next request starts a task. */
+const isAsleep = ({ sleeping, stopped }: Service): boolean => sleeping !== undefined && stopped === undefined;
+
 function routeReason(claim: Claim, targets: number, failure: string | undefined): Reason | undefined {
   const { owner, route, isRedirect, shadowedBy } = claim;
   const params = { domain: formatDomain(claim), service: owner.service?.spec.name };
@@ -140,7 +148,7 @@ function routeReason(claim: Claim, targets: number, failure: string | undefined)
       params: { ...params, other: formatDomain(shadowedBy), holder },
     };
   }
-  if (isRedirect || owner.service === undefined) {
+  if (isRedirect || owner.service === undefined || isAsleep(owner.service)) {
     return undefined;
   }
   if (targets === 0) {

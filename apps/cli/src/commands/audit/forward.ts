@@ -4,7 +4,7 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { ago, note, print, printList, type ListOptions } from '../../terminal/output.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
 import type { Command } from '../command.ts';
-import { readFirstLine, readText } from '../notification.ts';
+import { readFirstLine, readText } from '../read-bytes.ts';
 
 interface SetOptions {
   readonly url?: string;

@@ -5,7 +5,7 @@ import { DEFAULT_VAULT_INTERVAL_MS } from '@skep/model';
 import { ago, note, print, printList, type ListOptions } from '../../terminal/output.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
 import type { Command } from '../command.ts';
-import { readFirstLine, readText } from '../notification.ts';
+import { readFirstLine, readText } from '../read-bytes.ts';
 
 export function registerSops(program: Command): void {
   const group = program.command('sops').description('manage the age keys for files that SOPS encrypts');

@@ -14,10 +14,10 @@ export function formatCounts({ tasks, slots }: Pick<ServiceView, 'tasks' | 'slot
 
 /** Formats the REPLICAS column. A job has Docker's format, with the console's counts in parentheses. */
 export function formatReplicas(service: ServiceView, nowMs: number): string {
-  const { spec, tasks, slots, schedule, stopped } = service;
+  const { spec, tasks, slots, schedule, stopped, sleeping } = service;
   const { mode } = spec;
-  if (stopped !== undefined) {
-    return `${formatCounts(service)} (stopped)`;
+  if ((stopped ?? sleeping) !== undefined) {
+    return `${formatCounts(service)} (${stopped === undefined ? 'sleeping' : 'stopped'})`;
   }
   if (schedule !== undefined) {
     return `${formatCounts(service)} (${formatSchedule(schedule, nowMs)})`;

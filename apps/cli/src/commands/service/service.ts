@@ -19,6 +19,7 @@ import { registerServiceCreate } from './create.ts';
 import { formatReplicas } from './replicas.ts';
 import { registerRevisions } from './revisions.ts';
 import { registerRollout } from './rollout.ts';
+import { registerStagedUpdates } from './staged-update.ts';
 import { registerServiceUpdate } from './update.ts';
 import { registerWebhook } from './webhook.ts';
 
@@ -34,6 +35,7 @@ export function registerService(program: Command): void {
   registerAutoscale(service);
   registerRevisions(service);
   registerRollout(service);
+  registerStagedUpdates(service);
   registerWebhook(service);
   registerRestartAndRm(service);
   registerLogs(service, 'service');

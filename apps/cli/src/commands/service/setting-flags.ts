@@ -38,13 +38,15 @@ export function addSettingFlags(command: Command, flags: readonly SettingFlag[])
     const value =
       type.kind === 'boolean' || type.kind === 'choice'
         ? choices
-        : (valueKey ?? type.kind.replace('list', 'text'));
+        : type.kind === 'text'
+          ? (valueKey ?? 'text')
+          : type.kind.replace('list', 'text');
     const hasDefault = fallback !== undefined && !isSwitch;
     command.option(
       isSwitch ? `--${name}` : `--${name} <${value}>`,
       hasDefault ? `${help} (default: ${fallback})` : help,
     );
-    if (removal === false && !hasDefault && valueKey === undefined) {
+    if (removal === false && !hasDefault && settingGroupOf(label) === undefined) {
       command.option(`--no-${name}`, `remove the label ${label}`);
     }
   }

@@ -8,9 +8,10 @@ import { ago, note, print, printJson, shortId } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import { waitForDeploy, waitForSync } from '../../wait/stack-deploy.ts';
 import { collect, type Command } from '../command.ts';
+import { readText } from '../read-bytes.ts';
 import { REBUILD_HELP, followSync, parseBuildSetting, parseRebuild, type BuildFlags } from './git-builds.ts';
 import { assertStoredVariables, explainOldManager, storedGit } from './git-settings.ts';
-import { variablesFromFlags, readText, type FileOptions } from './input.ts';
+import { variablesFromFlags, type FileOptions } from './input.ts';
 import { renderDrift, renderPlan } from './plan.ts';
 
 /** The flags that locate a stack's Compose files in a Git repository. */
@@ -97,7 +98,7 @@ export function parseGitSource(
 }
 
 /** Returns only the variables that flags set, because this host's environment is not available to later syncs. */
-function explicitVariables(options: FileOptions): Record<string, string> {
+export function explicitVariables(options: FileOptions): Record<string, string> {
   const variables: Record<string, string> = {};
   for (const file of options.envFile ?? []) {
     const { values, unset } = parseEnvFile(readText(file), { valueOf: (key) => ownValue(process.env, key) });

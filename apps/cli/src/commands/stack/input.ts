@@ -13,11 +13,11 @@ import {
   type Project,
   type StackSpecs,
 } from '@skep/compose';
-import { SwarmError, decodeText, unwrap } from '@skep/kernel';
+import { SwarmError } from '@skep/kernel';
 
 import { keyValues } from '../../flags/parse.ts';
 import { note } from '../../terminal/output.ts';
-import { readBytes } from '../read-bytes.ts';
+import { readText } from '../read-bytes.ts';
 import { listMounted } from './mounted-files.ts';
 import { printDeferred, type LocalWarning } from './plan.ts';
 
@@ -181,11 +181,6 @@ function locate(
   }
   const location = locateInTexts(texts, line);
   return { file: location.name === STANDARD_INPUT ? 'standard input' : location.name, line: location.line };
-}
-
-/** Reads a text file and detects its encoding. @throws SwarmError that names the file. */
-export function readText(file: string): string {
-  return unwrap(decodeText(readBytes(file), file === STANDARD_INPUT ? 'standard input' : file));
 }
 
 /** Returns the variables that `--env` and `--profile` set. */

@@ -313,9 +313,9 @@ function printPlan(plan: Plan, { warnings = [], texts }: Partial<StackInput> = {
   process.exitCode = plan.blockers.length === 0 ? 0 : 2;
 }
 
-function stoppedSuffix({ services, stoppedServices }: StackView): string {
+function stoppedSuffix({ services, stoppedServices, sleepingServices }: StackView): string {
   if (stoppedServices === undefined) {
-    return '';
+    return sleepingServices === undefined ? '' : ' (sleeping)';
   }
   return stoppedServices < services ? ' (partly stopped)' : ' (stopped)';
 }

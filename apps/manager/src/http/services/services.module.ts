@@ -9,10 +9,12 @@ import { ServiceComposeService } from './service-compose.service.ts';
 import { ServiceViewCache } from './service-views.ts';
 import { ServicesController } from './services.controller.ts';
 import { ServicesService } from './services.service.ts';
+import { WakeController } from './sleep.controller.ts';
+import { StagedUpdatesController } from './staged-updates.controller.ts';
 
 @Module({
   imports: [AgentsModule, HistoryModule, PlanningModule],
-  controllers: [SchedulesController, ServicesController],
+  controllers: [SchedulesController, ServicesController, StagedUpdatesController, WakeController],
   providers: [ImageUpdater, ServiceComposeService, ServiceViewCache, ServicesService],
   exports: [ServiceViewCache],
 })

@@ -19,13 +19,14 @@ import { RegistryQueries } from '../../planning/registry-queries.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { addressCheck, callerFor } from './git-authorizer.ts';
 
+export const GIT_OPS_PORTS = Symbol('GitOpsPorts');
 export const GIT_SYNC = Symbol('GitSync');
 export type GitSync = ControllerLoop<GitSyncController<Caller>>;
 
 type Dependencies = [ControlPlane, Duties, AuditLog, StackDeployer<Caller>, BuildsService, RegistryQueries];
 
 /** The prefix of a manager's temporary directories. */
-const prefixOf = (nodeId: string): string => `skep-git-${nodeId}-`;
+export const prefixOf = (nodeId: string): string => `skep-git-${nodeId}-`;
 
 /** The ports that Git sync and template repositories have in common. */
 function gitPorts(
@@ -49,9 +50,9 @@ export const templateCatalogProvider: FactoryProvider<TemplateCatalog<Caller>> =
     new TemplateCatalog({ ...gitPorts(controlPlane, duties, audit), compose }),
 };
 
-/** Runs the Git sync controller with the git program, builds, authorization and the audit log. */
-export const gitSyncProvider: FactoryProvider<GitSync> = {
-  provide: GIT_SYNC,
+/** Connects Git sync and previews to the git program, builds, authorization and the audit log. */
+export const gitOpsPortsProvider: FactoryProvider<GitOpsPorts<Caller>> = {
+  provide: GIT_OPS_PORTS,
   inject: [UNFILTERED_CONTROL_PLANE, Duties, AuditLog, StackDeployer, BuildsService, RegistryQueries],
   useFactory: (...[controlPlane, duties, audit, stacks, builds, registries]: Dependencies) => {
     const { nodeId, hostname, newId, log } = duties.ports;
@@ -59,7 +60,7 @@ export const gitSyncProvider: FactoryProvider<GitSync> = {
     GitRepository.removeStaleDirectories(prefix).catch((error: unknown) => {
       log.warn({ reason: errorMessage(error) }, 'failed to remove old git directories');
     });
-    const ports: GitOpsPorts<Caller> = {
+    return {
       ...duties.ports,
       ...gitPorts(controlPlane, duties, audit),
       stacks,
@@ -74,6 +75,12 @@ export const gitSyncProvider: FactoryProvider<GitSync> = {
         ),
       callerFor: (owner) => callerFor(owner, hostname, newId()),
     };
-    return duties.add(new ControllerLoop(ports, (term) => new GitSyncController(ports, term)));
   },
+};
+
+export const gitSyncProvider: FactoryProvider<GitSync> = {
+  provide: GIT_SYNC,
+  inject: [GIT_OPS_PORTS, Duties],
+  useFactory: (ports: GitOpsPorts<Caller>, duties: Duties) =>
+    duties.add(new ControllerLoop(ports, (term) => new GitSyncController(ports, term))),
 };

@@ -6,11 +6,14 @@ import { AgentsModule } from '../../agents/agents.module.ts';
 import { Duties } from '../../core/duties.ts';
 import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';
+import { HealthModule } from '../../health/health.module.ts';
 import { HistoryModule } from '../../history/history.module.ts';
 import { ImageProvenance } from '../../planning/image-provenance.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
 import { ServicesModule } from '../services/services.module.ts';
-import { gitSyncProvider, templateCatalogProvider } from './git-sync.provider.ts';
+import { gitOpsPortsProvider, gitSyncProvider, templateCatalogProvider } from './git-sync.provider.ts';
+import { PreviewsController } from './previews.controller.ts';
+import { previewsProvider } from './previews.provider.ts';
 import { StackGitController } from './stack-git.controller.ts';
 import { StackMovesController } from './stack-move.controller.ts';
 import { StackRestoresController } from './stack-restore.controller.ts';
@@ -20,8 +23,9 @@ import { TemplateRepositoriesController } from './template-repositories.controll
 import { WebhookController } from './webhook.controller.ts';
 
 @Module({
-  imports: [AgentsModule, HistoryModule, PlanningModule, ServicesModule],
+  imports: [AgentsModule, HealthModule, HistoryModule, PlanningModule, ServicesModule],
   controllers: [
+    PreviewsController,
     StackGitController,
     StackMovesController,
     StackRestoresController,
@@ -30,7 +34,13 @@ import { WebhookController } from './webhook.controller.ts';
     TemplateRepositoriesController,
     WebhookController,
   ],
-  providers: [WebhookReceiver, gitSyncProvider, templateCatalogProvider],
+  providers: [
+    WebhookReceiver,
+    gitOpsPortsProvider,
+    gitSyncProvider,
+    previewsProvider,
+    templateCatalogProvider,
+  ],
 })
 export class StacksModule {
   constructor(

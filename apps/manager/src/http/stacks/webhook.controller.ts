@@ -10,6 +10,7 @@ import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';
 import { webhookPath } from '../../views/git-view.ts';
 import { GIT_SYNC, type GitSync } from './git-sync.provider.ts';
+import { PREVIEWS, type Previews } from './previews.provider.ts';
 
 /**
  * Receives the webhooks of Git servers. It is not in the endpoint table, because a signature covers the raw body, which
@@ -21,6 +22,7 @@ export class WebhookController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(WebhookReceiver) private readonly receiver: WebhookReceiver,
     @Inject(GIT_SYNC) private readonly sync: GitSync,
+    @Inject(PREVIEWS) private readonly previews: Previews,
   ) {}
 
   @Post(`${API_PREFIX}/stacks/:stack/git/webhook`)
@@ -30,6 +32,7 @@ export class WebhookController {
     const secret = await this.receiver.authenticate(request, { kind: 'stack', name }, stored);
     const response = await this.receiver.forward(request, webhookPath(name), secret);
     if (response === undefined) {
+      this.previews.current?.requestPoll(name);
       // Without a controller the poll is left to the next leader, which starts with one.
       await this.sync.current?.requestPoll(name);
     } else if (response.status > 299) {

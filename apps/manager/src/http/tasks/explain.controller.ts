@@ -127,6 +127,7 @@ interface Subject {
 
 const STATE_NAMES: Readonly<Record<string, string>> = {
   'service.zero': '0 replicas',
+  'service.sleeping': 'sleeping until the next request',
   'service.jobRunning': 'job running',
 };
 

@@ -40,8 +40,12 @@ export function advanceDeployment(
   const failure = state === 'failed' || state === 'rolledBack' ? failureOf(deployment, steps) : undefined;
   const pending = steps
     .filter(({ isFinal }) => !isFinal)
-    .map(({ service, to }) =>
-      defined<PendingService>({ ...service, hasFailed: to === 'failed' || undefined }),
+    .map(({ service, outcome, to }) =>
+      defined<PendingService>({
+        ...service,
+        hasFailed: to === 'failed' || undefined,
+        step: outcome.step ?? service.step,
+      }),
     );
   const endedAtMs = state === 'live' ? nowMs : (deployment.endedAtMs ?? nowMs);
   const context = { steps, failure, nowMs };
@@ -59,7 +63,11 @@ export function advanceDeployment(
       phaseAfter(deployment, 'migration', context),
       phaseAfter(deployment, 'rollout', context),
     ].filter((phase) => phase !== undefined),
-    log: [...deployment.log, ...changed.flatMap((step) => logLine(step, nowMs))].slice(-LOG_LINES_MAX),
+    log: [
+      ...deployment.log,
+      ...steps.flatMap((step) => stepLine(step, nowMs)),
+      ...changed.flatMap((step) => logLine(step, nowMs)),
+    ].slice(-LOG_LINES_MAX),
   });
 }
 
@@ -204,6 +212,12 @@ const RESULTS: Readonly<Record<DeploymentState, string>> = {
   rolledBack: 'rolled back',
   superseded: 'superseded',
 };
+
+function stepLine({ service, outcome: { name = '', step } }: Step, atMs: number): Deployment['log'] {
+  return step === undefined || step === service.step
+    ? []
+    : [{ atMs, phase: 'rollout', message: `${name}: ${step}` }];
+}
 
 function logLine(
   { outcome: { name, phase = 'rollout', failure }, from, to }: Step,

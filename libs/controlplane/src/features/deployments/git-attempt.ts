@@ -33,6 +33,10 @@ export class GitAttempt {
     this.#term = term;
   }
 
+  get hasBuilds(): boolean {
+    return this.#build !== undefined;
+  }
+
   /** Automatic retries share one record, so that they do not displace the history. */
   startBuilds(isAutomatic: boolean): void {
     this.id = (isAutomatic ? this.#earlierFailure()?.id : undefined) ?? this.id;

@@ -34,6 +34,7 @@ import {
   type TaskFacts,
 } from '@skep/reasons';
 
+import { activeStageOf } from '@skep/model/staged-update';
 import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import { truncate } from './changes.ts';
 
@@ -50,6 +51,8 @@ export interface ServiceOutcome {
   readonly failure?: DeploymentFailure;
   /** The rollout is running, so an earlier failure no longer applies. */
   readonly isRollingOut?: boolean;
+  /** The step of a canary or blue-green update, for the log. */
+  readonly step?: string;
   readonly migration?: { readonly startedAtMs: number; readonly taskIds: readonly string[] };
   /** When the outcome changes unless something else happens. */
   readonly changesAtMs?: number;
@@ -204,12 +207,22 @@ function withoutPhase({ phase: _phase, ...outcome }: ServiceOutcome): ServiceOut
   return outcome;
 }
 
+function stepOf(service: Service): string | undefined {
+  const { waitsFor, weight = 0 } = activeStageOf(service) ?? {};
+  if (waitsFor === 'promotion') {
+    return 'waiting for promotion';
+  }
+  return weight === 0
+    ? undefined
+    : `canary at ${String(weight)}%${waitsFor === 'traffic' ? ', waiting for more traffic' : ''}`;
+}
+
 function rolloutOutcome(pending: PendingService, observation: Observation): ServiceOutcome {
   const { service } = observation;
   const state = service.updateStatus?.state;
   const phase = phaseOf(pending);
   if (isUpdating(service)) {
-    return { state: 'inProgress', phase, isRollingOut: true };
+    return defined({ state: 'inProgress', phase, isRollingOut: true, step: stepOf(service) });
   }
   const hasCompleted = state !== undefined && failedSlots(service) === 0 && phase === 'rollout';
   return hasCompleted || service.schedule !== undefined

@@ -190,7 +190,14 @@ export class GitDeployer<C extends Requester> {
       if (conflict !== undefined) {
         throw conflict;
       }
-      return gitState(settings, fetched, { deployedAtMs: nowMs, revision: (current?.revision ?? 0) + 1 });
+      const git = gitState(settings, fetched, {
+        deployedAtMs: nowMs,
+        revision: (current?.revision ?? 0) + 1,
+      });
+      // Their token and their approvals belong to one repository.
+      return current?.git?.address === git.address
+        ? defined({ ...git, previews: current.git.previews })
+        : git;
     });
     return {
       ...deployed,
@@ -279,11 +286,11 @@ function locationOf<C>(
   return isRetry === true ? { ...settings, ref: commitIdOf(stored) } : settings;
 }
 
-function planBuilds({ stack: { builds, paths } }: FetchedStack, rebuild = false): GitBuildPlan[] {
+export function planBuilds({ stack: { builds, paths } }: FetchedStack, rebuild = false): GitBuildPlan[] {
   return builds.map((build) => planGitBuild(rebuild ? asRebuild(build) : build, folderOf(paths[0] ?? '')));
 }
 
-function placeholderImages(plans: readonly GitBuildPlan[]): BuiltImages {
+export function placeholderImages(plans: readonly GitBuildPlan[]): BuiltImages {
   return new Map(
     plans.flatMap(({ images }) => images.map((name) => [name, `${name}@sha256:${'0'.repeat(64)}`])),
   );
@@ -291,7 +298,7 @@ function placeholderImages(plans: readonly GitBuildPlan[]): BuiltImages {
 
 type StackBody = BodyOf<'planStack'>;
 
-function bodyOf({ stack: { text, builds } }: FetchedStack, images: BuiltImages): StackBody {
+export function bodyOf({ stack: { text, builds } }: FetchedStack, images: BuiltImages): StackBody {
   const built = builds.length === 0 ? {} : { [STACK_IMAGES]: formatBuiltImages(images) };
   return defined({ source: text.source, files: text.files, variables: { ...text.variables, ...built } });
 }

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 
 import type { BuildEvent, BuildView } from '@skep/contract';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, present } from '@skep/kernel';
 import { globalTimers } from '@skep/kernel/testing';
 import type { Deployment, Stack, StackGit } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
@@ -107,7 +107,7 @@ class Fixture {
       _caller: unknown,
       follow: GitStateUpdate,
     ): Promise<unknown> => {
-      const git = follow(this.stacks.get(name), Date.now());
+      const git = present(follow(this.stacks.get(name), Date.now()), 'the Git state');
       this.setGit(name, git);
       this.deployed.push(git.commit.id);
       return Promise.resolve({ stack: this.stacks.get(name), plan: { warnings: [] } });

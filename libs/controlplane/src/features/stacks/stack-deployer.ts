@@ -1,6 +1,6 @@
 import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@skep/contract';
 import { defined, isSwarmError, runSteps, type Steps } from '@skep/kernel';
-import type { Service, Stack, StackGit } from '@skep/model';
+import type { GitCommit, Service, Stack, StackGit } from '@skep/model';
 import { admissionNotes } from '@skep/orchestrator/control/quota';
 import {
   deployStackBatch,
@@ -57,6 +57,8 @@ type DeployBody = RequestOf<'deployStack'>['body'] & {
   readonly replaces?: number;
   /** Continues the deployment that built the images. */
   readonly deploymentId?: string | undefined;
+  /** The commit of a stack that stores no Git state. */
+  readonly commit?: GitCommit;
 };
 type PlanBody = RequestOf<'planStack'>['body'];
 
@@ -69,7 +71,7 @@ type DeployOptions = Pick<
 export const FOLLOWS_GIT = 'follows_git';
 
 /** Returns the Git state to store with a deploy. It runs in the transaction, and throws to cancel the deploy. */
-export type GitStateUpdate = (former: Stack | undefined, nowMs: number) => StackGit;
+export type GitStateUpdate = (former: Stack | undefined, nowMs: number) => StackGit | undefined;
 
 export interface DeployResult extends Omit<ResponseOf<'deployStack'>, 'item'> {
   readonly stack: Stack;
@@ -86,6 +88,7 @@ interface Outcome extends Deployed {
 }
 
 interface DeployRequest<C> extends Pick<StackRelease, 'batched' | 'isResumed'> {
+  readonly commit: GitCommit | undefined;
   readonly deploymentId: string;
   readonly stack: DesiredStack;
   readonly options: DeployOptions;
@@ -207,6 +210,7 @@ export class StackDeployer<C extends Requester> {
       packed,
       planId: body.planId,
       replaces: body.replaces,
+      commit: body.commit,
       follow,
       toRevision,
       caller,
@@ -471,7 +475,7 @@ function withDeployment(tx: WriteTx, request: DeployRequest<Requester>, outcome:
   const cause =
     follow === undefined
       ? ({ trigger: toRevision === undefined ? 'manual' : 'rollback', message } as const)
-      : ({ trigger: 'git', commit: git?.commit } as const);
+      : ({ trigger: 'git', commit: request.commit ?? git?.commit } as const);
   const origin = { ...cause, id, actor: caller.actor };
   return { ...outcome, deploymentId: recordStackDeployment(tx, { ...outcome, batched, isResumed }, origin) };
 }

@@ -15,6 +15,7 @@ import { projectOf, type ReadTx } from '@skep/store';
 import { toBlockers } from './dry-run.ts';
 import { exportInput } from './export-input.ts';
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
+import { asPreview } from './preview-stack.ts';
 import { isManaged, qualifyStack } from './qualify-stack.ts';
 import { deployedDirectories, withCurrentDirectories } from './stack-directories.ts';
 import type { StackPorts } from './stack-ports.ts';
@@ -141,7 +142,7 @@ export class StackSources {
       return parsed;
     }
     try {
-      const qualified = this.#ports.view((tx) => qualifyStack(tx, stack));
+      const qualified = this.#ports.view((tx) => qualifyStack(tx, asPreview(tx, stack)));
       const services = await this.#ports.images.qualify(qualified.services);
       return { ...rest, stack: { ...qualified, services } };
     } catch (error: unknown) {

@@ -204,12 +204,13 @@ export class StackCopy {
   }
 }
 
-/** Returns the labels of a volume that a transfer restores. The volume of a copy belongs to that copy. */
+/** Returns the labels of a volume that a transfer restores. The volume of a copy or a preview belongs to that stack. */
 export function restoredLabels(tx: ReadTx, transferId: string, labels: Labels): Labels {
-  const restore = tx.get('stackRestore', tx.get('volumeTransfer', transferId)?.groupId ?? '');
-  return restore === undefined || restore.stack === restore.sourceStack
-    ? labels
-    : { ...labels, [STACK_LABEL]: restore.stack };
+  const { groupId = '' } = tx.get('volumeTransfer', transferId) ?? {};
+  const restore = tx.get('stackRestore', groupId);
+  const preview = tx.list('preview').find(({ seed }) => seed?.groupId === groupId);
+  const stack = restore?.stack === restore?.sourceStack ? preview?.id : restore?.stack;
+  return stack === undefined ? labels : { ...labels, [STACK_LABEL]: stack };
 }
 
 const bindSourcesOf = ({ task }: ServiceSpec): string[] =>

@@ -160,6 +160,13 @@ export class GitRepository {
     return found;
   }
 
+  /** Returns the commit of each branch. */
+  async branches(): Promise<Map<string, string>> {
+    const { output } = await this.#run(['ls-remote', '--quiet', '--heads', 'origin']);
+    const lines = output.toString('utf8').matchAll(/^(\w+)\trefs\/heads\/(.+)$/gm);
+    return new Map([...lines].map(([, commit = '', name = '']) => [name, commit]));
+  }
+
   /** Fetches a ref, which may point to a newer commit by now. `withFiles` fetches all of its files at once. */
   async fetch(
     { name, commit }: RemoteRef,

@@ -1,0 +1,3 @@
+export { guardedSend } from './guarded-send.ts';
+export { PreviewController } from './preview-controller.ts';
+export type { PreviewPorts } from './preview-ports.ts';

@@ -1,0 +1,43 @@
+import { STACK_LABEL, type Preview } from '@skep/model';
+import { completeRemoval } from '@skep/orchestrator/control/previews/preview-commands';
+import { activeSeedTransfers } from '@skep/orchestrator/control/previews/preview-seed';
+
+import { leaderContext } from '../../consensus/state/state-access.ts';
+import type { Requester } from '../stacks/stack-ports.ts';
+import type { PreviewPorts } from './preview-ports.ts';
+
+/** Runs the next steps of a removal. Returns false if it must wait for the nodes. Repeating it is safe. */
+export async function removeStep<C extends Requester>(
+  ports: PreviewPorts<C>,
+  preview: Preview,
+  term: AbortSignal,
+): Promise<boolean> {
+  const { id } = preview;
+  if (preview.isAdmitted === true) {
+    const transfers = ports.view((tx) => activeSeedTransfers(tx, preview));
+    if (transfers.length > 0) {
+      await ports.update(leaderContext(ports), (tx) => {
+        transfers.forEach((each) => tx.patch('volumeTransfer', each, { isCancelRequested: true }));
+      });
+      return false;
+    }
+    if (ports.view((tx) => tx.byName('stack', id) !== undefined)) {
+      await ports.stacks.remove(id, ports.systemCaller());
+    }
+    // A service is deleted with its last task.
+    if (ports.view((tx) => tx.list('service').some(({ spec }) => spec.labels?.[STACK_LABEL] === id))) {
+      return false;
+    }
+    term.throwIfAborted();
+    await ports.deleteData(preview);
+    // The next preview with this name must not find the records of these volumes.
+    if (ports.view((tx) => tx.list('volume').some(({ name }) => name.startsWith(`${id}_`)))) {
+      return false;
+    }
+  }
+  await ports.update(leaderContext(ports), (tx) => {
+    term.throwIfAborted();
+    completeRemoval(tx, id);
+  });
+  return true;
+}
