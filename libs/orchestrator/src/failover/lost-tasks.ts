@@ -4,6 +4,7 @@ import {
   failoverSettingsOf,
   isLostTask,
   isNodeLocal,
+  isRollbackRollout,
   isServingTask,
   isStatusStale,
   isSuspended,
@@ -172,9 +173,10 @@ function verdictWhileNoneServes({ task, node, rivals }: Contest, service: Servic
 
 /** Whether an adoption would last. An update, a drain or a constraint would replace the task again at once. */
 function canStay({ task, node, rivals }: Contest, service: Service): boolean {
-  const isUpdated = [task, ...rivals.filter(isStarting)].some(
-    ({ specVersion }) => specVersion === service.specVersion,
-  );
+  // A rollback has a new version, but it keeps the earlier tasks of its spec.
+  const isUpdated =
+    (isRollbackRollout(service) && isTaskCurrent(service, task)) ||
+    [task, ...rivals.filter(isStarting)].some(({ specVersion }) => specVersion === service.specVersion);
   const revision = (hasReleaseFailed(service) || !isUpdated ? fallbackOf(service) : undefined) ?? service;
   return isTaskCurrent(revision, task) && isFitFor(node, revision);
 }

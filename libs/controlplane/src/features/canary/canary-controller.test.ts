@@ -145,3 +145,18 @@ test('a task on trial does not wait for the adoption of a live task with its slo
   await cluster.passAsync(1000);
   expect(cluster.tasks(id).map(({ nodeId }) => nodeId !== undefined)).toEqual([true, true, true, true]);
 });
+
+test('an old task that returns during a rollback displaces the revision that is rolled back', async () => {
+  const { cluster, id, switchOver } = start('blue-green');
+  const old = cluster.running(id).find(({ nodeId }) => nodeId === 'n1')!;
+  await switchOver();
+  cluster.killNode('n1');
+  await cluster.passAsync(10_000);
+  // The replacement of the old task gets no node.
+  cluster.patchNode('n2', { availability: 'pause' });
+  cluster.run((tx) => rollbackService(tx, { service: id }));
+  await cluster.passAsync(1000);
+  cluster.reviveNode('n1');
+  await cluster.passAsync(10_000);
+  expect(cluster.running(id).map((task) => task.id)).toContain(old.id);
+});
