@@ -148,6 +148,7 @@ test('a token that the server rejects is not stored, and a good one turns previe
   await swarm('--project previews secret create password', file('password', 'of-previews'));
   await swarm('--project previews secret create users', file('users', 'qa:letmein\n'));
   await swarm('preview enable --basic-auth users shop');
+  await vi.waitFor(async () => expect(await swarm('audit ls')).toContain('previews.use'), WAIT);
   expect(JSON.stringify(await api('GET', '/stacks/shop/previews'))).not.toMatch(new RegExp(`${token}|pink`));
 });
 

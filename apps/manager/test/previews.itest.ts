@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { BodyOf, Client, PreviewView } from '@skep/contract';
 import { GitServer } from '@skep/controlplane/testing';
 
+import { startAfterOf } from '@skep/model';
 import { ProjectFixture } from './project-fixture.ts';
 
 // What a branch can make of its preview, with real git. The tests run in order and share state.
@@ -122,6 +123,21 @@ test('a preview gets its own names, hosts and variables, and none of the feature
   expect(spec.task.networks?.map(({ target }) => view().get('network', target)?.spec.name)).toEqual([
     `${NAME}_backend`,
   ]);
+});
+
+test('a service can stay out of previews, with its sidecar, and no other one waits for it', async () => {
+  const services = {
+    web: { image: 'web:2', depends_on: ['mailer', 'db'] },
+    db: { image: 'db:1' },
+    mailer: { image: 'mailer:1', volumes: ['/var/spool:/spool'], 'x-skep': { 'skip-previews': true } },
+    vpn: { image: 'vpn:1', network_mode: 'service:mailer' },
+  };
+  expect((await push({ services })).error).toBeUndefined();
+  const names = view()
+    .list('service')
+    .map(({ spec }) => spec.name);
+  expect(names.filter((name) => name.startsWith(NAME)).sort()).toEqual([`${NAME}_db`, `${NAME}_web`]);
+  expect(startAfterOf(fixture.service(`${NAME}_web`).spec.labels)).toMatchObject([{ service: `${NAME}_db` }]);
 });
 
 const external = (name: string): object =>

@@ -96,7 +96,8 @@ test('with an AppRole, changed values start one rollout, and appear nowhere', as
     text.includes('PLANTED'),
     text.includes(id.data.secret_id),
     text.includes('secret.rotate'),
-  ]).toEqual([false, false, true]);
+    text.includes('vault.use'),
+  ]).toEqual([false, false, true, true]);
   finishUpdate();
 });
 

@@ -210,6 +210,11 @@ const PHRASES: Readonly<Record<string, Localized>> = {
     'Use the credentials of a notification channel',
     'Utiliser les identifiants d’un canal de notification',
   ),
+  'previews.use': text(
+    'Send the token of previews to a Git server',
+    'Envoyer le jeton des previews à un serveur Git',
+  ),
+  'vault.use': text('Use the credential of a Vault server', 'Utiliser l’identifiant d’un serveur Vault'),
   'registryLogin.use': text(
     'Send registry credentials to a node',
     'Envoyer les identifiants d’un registre à un nœud',

@@ -20,6 +20,8 @@ import { assertHostPermissions, hostFindings } from '../access/host-permissions.
 import { localPrincipal } from '../access/principal.ts';
 import { assertChangesInScope } from '../access/project-guard.ts';
 import { AgentsModule } from '../agents/agents.module.ts';
+import { AuditLog } from '../audit/audit-log.ts';
+import { auditedSend } from '../audit/audited-send.ts';
 import { Writer } from '../audit/writer.ts';
 import { Duties } from '../core/duties.ts';
 import { UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
@@ -81,8 +83,12 @@ export function systemCaller({ hostname, newId }: Duties['ports']): Caller {
     RegistryQueries,
     {
       provide: VaultReader,
-      inject: [Duties],
-      useFactory: ({ ports }: Duties) => new VaultReader({ ...ports, send: sendJson }),
+      inject: [Duties, AuditLog],
+      useFactory: ({ ports }: Duties, audit: AuditLog) =>
+        new VaultReader({
+          ...ports,
+          send: auditedSend(sendJson, 'vault', (use) => audit.recordRepeatedCredentialUse(use)),
+        }),
     },
     {
       provide: PORTS,

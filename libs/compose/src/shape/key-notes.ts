@@ -28,7 +28,7 @@ const AUTOMATIC_ADDRESS = ignored('each task gets its address automatically, so 
 const CGROUP_V1 = partial('has an effect only on nodes with cgroup v1');
 const NO_MODEL_RUNNER = rejected('model runners are not supported; run the model as a service');
 const NO_PAYLOAD_DRIVERS = rejected(
-  'secret and config drivers are not supported; use file, content or environment',
+  'secret and config drivers are not supported; use file, content or environment, or the label skep.vault for Vault',
 );
 
 /** Notes on the service keys that are not simply supported. */

@@ -59,6 +59,7 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.image.action': 'action de la surveillance lorsqu’une nouvelle image existe',
   'skep.sleep': 'arrêter les tâches après cette durée sans requête, et les démarrer pour la suivante',
   'skep.sleep.timeout': 'durée pendant laquelle le proxy retient une requête lors du réveil',
+  'skep.skip-previews': 'exclure le service des previews de sa stack',
   'skep.update.strategy': 'manière dont une nouvelle révision reçoit le trafic',
   'skep.update.steps': 'pourcentages des requêtes que reçoit un canary avant la bascule',
   'skep.update.step-duration': 'durée minimale de chaque palier d’un canary',

@@ -68,6 +68,8 @@ export const SETTINGS = {
     help: 'how long the proxy holds a request while the service wakes',
   },
 
+  'skep.skip-previews': { ...MARKER, help: 'leave the service out of the previews of its stack' },
+
   'skep.schedule': {
     // Only managers have the cron library, so they validate the expression.
     type: valueType('text', 'a cron expression, or "manual"', (text) => text.trim()),

@@ -10,6 +10,7 @@ import type { StackGitOwner } from '@skep/model';
 
 import { assertPermission, inProject } from '../../access/authorization.ts';
 import { HostsService } from '../../agents/hosts.service.ts';
+import { auditedSend } from '../../audit/audited-send.ts';
 import { Duties } from '../../core/duties.ts';
 import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { FindingsService } from '../../health/findings.service.ts';
@@ -30,7 +31,10 @@ export function forgeFor(
   signal: AbortSignal,
 ): Forge {
   const { repository, token, owner } = access;
-  const send = guardedSend(() => git.addressCheck(git.callerFor(owner), owner));
+  const guarded = guardedSend(() => git.addressCheck(git.callerFor(owner), owner));
+  const send = auditedSend(guarded, 'previews', (use) =>
+    git.audit.recordRepeatedCredentialUse(use, git.callerFor(owner)),
+  );
   return openForge(repository, token, { send, clock: git.clock, signal });
 }
 

@@ -3,6 +3,7 @@ import type { StackSpecs } from '@skep/compose';
 import { SwarmError, defined, formatDurationMs } from '@skep/kernel';
 import {
   STACK_LABEL,
+  START_AFTER_LABEL,
   dataDirectoryOf,
   dataSourcesOf,
   hostRequirementsOf,
@@ -31,6 +32,7 @@ import { withReferences } from '@skep/orchestrator/control/stack-restore/saved-s
 import { sleepProblem } from '@skep/orchestrator/control/strategy-rules';
 import type { ReadTx } from '@skep/store';
 
+import { settingValue } from '@skep/model/settings';
 import { USERS_FILE, previewHosts, withDefaultRoute, withPreviewRoutes } from './preview-routes.ts';
 import { isManaged } from './qualify-stack.ts';
 
@@ -63,6 +65,30 @@ export function asPreview<S extends StackSpecs>(tx: ReadTx, stack: S): S {
   return { ...stack, ...new PreviewConverter(tx, preview, settings, stack).convert() };
 }
 
+/** Leaves out the services that opt out, with their sidecars. No other service waits for them. */
+function withoutSkipped(services: readonly ServiceSpec[]): ServiceSpec[] {
+  const marked = services.filter(({ labels }) => settingValue(labels, 'skep.skip-previews') === 'true');
+  const skipped = new Set(
+    services
+      .filter(({ name, task }) =>
+        marked.some((each) => each.name === name || each.name === sidecarTargetOf(task)),
+      )
+      .map(({ name }) => name),
+  );
+  return services
+    .filter(({ name }) => !skipped.has(name))
+    .map((spec) => {
+      const { [START_AFTER_LABEL]: text = '', ...labels } = spec.labels ?? {};
+      const kept = text
+        .split(',')
+        .filter((each) => !skipped.has(each.trim().replace(/:.*/, '')))
+        .join();
+      return kept === text
+        ? spec
+        : { ...spec, labels: kept === '' ? labels : { ...labels, [START_AFTER_LABEL]: kept } };
+    });
+}
+
 class PreviewConverter {
   readonly #tx: ReadTx;
   readonly #preview: Preview;
@@ -72,7 +98,12 @@ class PreviewConverter {
   readonly #isScrubbing: boolean;
 
   constructor(tx: ReadTx, preview: Preview, settings: PreviewSettings, stack: StackSpecs) {
-    [this.#tx, this.#preview, this.#settings, this.#stack] = [tx, preview, settings, stack];
+    [this.#tx, this.#preview, this.#settings, this.#stack] = [
+      tx,
+      preview,
+      settings,
+      { ...stack, services: withoutSkipped(stack.services) },
+    ];
     this.#isScrubbing = (preview.seed?.phase ?? 'ready') !== 'ready';
   }
 
@@ -180,7 +211,7 @@ class PreviewConverter {
     const [access] = hostRequirementsOf(spec);
     if (access !== undefined) {
       throw rejection(
-        `${name} ${access.what}, but previews get no host access; remove that in a Compose file for previews (--path)`,
+        `${name} ${access.what}, but previews get no host access; leave the service out with the label skep.skip-previews, or change it in a Compose file for previews (--path)`,
       );
     }
     return this.#withSleep(spec);

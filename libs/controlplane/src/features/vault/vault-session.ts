@@ -120,7 +120,8 @@ export class VaultSession {
       return leaseOf(auth.client_token, auth.lease_duration);
     }
     const token = this.#credential;
-    const remedy = 'the token is wrong or has expired; set a new one with "swarm vault set"';
+    const remedy =
+      'the token is wrong or has expired; connect the project with a new one ("swarm vault set")';
     const { data } = this.#parse(
       Token,
       await this.#send('auth/token/lookup-self', token),
