@@ -52,6 +52,10 @@ function conditionOf(tx: ReadTx, finding: ReportedFinding, nowMs: number): Condi
 
 /** An event counts at the time when it occurred. It can name several services, all of which must be silenced. */
 function isSilenced(tx: ReadTx, { finding, kind, name, stack, reason }: Condition, nowMs: number): boolean {
+  // The author of a pull request gets its result as a commit status.
+  if (tx.get('preview', stack ?? '')?.isAdmitted === true) {
+    return true;
+  }
   if (finding !== undefined) {
     // The report can be older than a silence.
     return silenceOf(finding, tx.cluster()?.silences, nowMs) !== undefined;

@@ -134,3 +134,18 @@ describe('a release that does not proceed', () => {
     },
   );
 });
+
+test('the services of a preview raise no alert', () => {
+  const cluster = setUp(1);
+  const titles = monitor(cluster);
+  const head = { branch: 'next', commit: 'a' };
+  cluster.run((tx) =>
+    tx.create('preview', { id: 'next', source: 'shop', head, activeAtMs: 0, isAdmitted: true }),
+  );
+  cluster.images.set('broken', { endsAs: 'failed' });
+  for (const stack of ['shop', 'next']) {
+    const labels = { 'com.docker.stack.namespace': stack };
+    deploy(cluster, aSpec(`${stack}_web`, 1, { labels, task: { container: { image: 'broken' } } }));
+  }
+  expect(titles(10)).toEqual([expect.stringContaining('shop_web')]);
+});

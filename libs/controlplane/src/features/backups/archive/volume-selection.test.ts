@@ -42,6 +42,12 @@ test('skips anonymous, network, stale and disposable volumes, but saves a dispos
   ]);
 });
 
+test('skips the volumes of previews', async () => {
+  const fixture = withVolumes('previews--shop-pr-1_data', 'previews--tools_data');
+  fixture.put('preview', { id: 'previews--shop-pr-1', isAdmitted: true });
+  expect((await fixture.save(1)).volumes).toMatchObject([{ name: 'previews--tools_data' }]);
+});
+
 test('volumes that share running containers form one snapshot with their hooks', async () => {
   const fixture = withVolumes('aa', 'bb', 'cc', 'dd');
   const { node } = fixture;

@@ -114,6 +114,10 @@ function isDisposable(tx: ReadTx, candidate: Candidate): boolean {
   );
 }
 
+/** The backup hooks of a pull request must not be able to fail the backup of the cluster. */
+const isOfPreview = (tx: ReadTx, { name }: Candidate): boolean =>
+  tx.get('preview', name.slice(0, name.indexOf('_')))?.isAdmitted === true;
+
 export const isBound = ({ record }: Candidate): boolean => (record?.users ?? []).length > 0;
 
 /** Several nodes can see one directory, so only a binding makes it the data of a node. */
@@ -170,6 +174,7 @@ export function selectVolumes(
   const chosen = new Set(
     current
       .filter((each) => (volumes === 'all' ? !isDisposable(tx, each) : volumes.includes(each.name)))
+      .filter((each) => volumes !== 'all' || stack !== undefined || !isOfPreview(tx, each))
       .filter((each) =>
         stack === undefined ? !isLeftToStack(tx, each, selection) : stacksOf(tx, each).includes(stack),
       ),
