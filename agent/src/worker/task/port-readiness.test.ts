@@ -8,7 +8,7 @@ import { LISTENING_PORTS_MAX } from '@skep/model/port-readiness';
 import type { PortCheck } from '@skep/wire';
 
 import { readTcpListeners } from '../../network/kernel/tcp-activity.ts';
-import { awaitedPortOf, reachablePorts, withOpenPorts } from './port-readiness.ts';
+import { awaitedPortOf, pollDelayMs, reachablePorts, withOpenPorts } from './port-readiness.ts';
 
 const NONE: PortCheck = { required: [], implicit: [], published: [] };
 
@@ -50,4 +50,22 @@ test('a full list adds only ports that get traffic', () => {
     ...listening,
     90,
   ]);
+});
+
+test('a closed port is polled without backoff only while a request may be held for it', () => {
+  const status = { state: 'starting', atMs: 0, message: '' } as const;
+  const delayMs = (labels: Task['labels'], ageMs: number, listening: number[] = []): number =>
+    pollDelayMs(
+      { ...NONE, required: [80] },
+      { ports: { listening }, exposed: [], ageMs },
+      { status, labels },
+    );
+  const sleep = { 'skep.sleep': '15m' };
+  expect(delayMs(sleep, 10_000)).toBe(50);
+  expect([
+    delayMs(undefined, 10_000),
+    delayMs({ 'skep.sleep': 'off' }, 10_000),
+    delayMs(sleep, 10_000, [80]),
+    delayMs(sleep, 240_000),
+  ]).toEqual([500, 500, 500, 500]);
 });

@@ -1,11 +1,15 @@
 import type { Task, TaskStatus } from '@skep/model';
 import { LISTENING_PORTS_MAX, onlyTcpPort, resolveImplicitPort } from '@skep/model/port-readiness';
+import { sleepAfterMsOf } from '@skep/model/sleep';
 import type { PortCheck } from '@skep/wire';
 
 import type { TcpListener } from '../../network/kernel/tcp-activity.ts';
 
 /** How long a task waits for a port that is expected, but not required. */
 const EXPECTED_WAIT_MS = 60_000;
+const POLL_MIN_MS = 50;
+/** The proxy holds no request for longer. */
+const HOLD_MAX_MS = 240_000;
 
 export interface PortObservation {
   readonly ports: NonNullable<TaskStatus['ports']>;
@@ -62,11 +66,16 @@ export function withOpenPorts(
 export function pollDelayMs(
   check: PortCheck,
   { ports, ageMs }: PortObservation,
-  isStarting: boolean,
+  { status, labels }: Pick<Task, 'status' | 'labels'>,
 ): number {
+  const isStarting = status.state === 'starting';
   const used = [...requiredPorts(check, ports), ...check.published];
   const isOpen = ports.listening.length > 0 && used.every((port) => ports.listening.includes(port));
+  // A request may be waiting for the task of a service that sleeps.
+  if (!isOpen && ageMs < HOLD_MAX_MS && sleepAfterMsOf({ labels }) !== undefined) {
+    return POLL_MIN_MS;
+  }
   return isOpen && !isStarting
     ? Math.min(1000 + ageMs / 4, 300_000)
-    : Math.min(50 + ageMs / 10, isStarting ? 500 : 30_000);
+    : Math.min(POLL_MIN_MS + ageMs / 10, isStarting ? 500 : 30_000);
 }

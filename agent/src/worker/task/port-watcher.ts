@@ -42,7 +42,7 @@ export class PortWatcher {
   /** Returns what is known about the task's ports, and schedules the next poll while its container runs. */
   follow(watched: Watched): TaskSnapshot['readiness'] {
     const {
-      task: { portCheck },
+      task: { portCheck, labels },
       container,
       status,
     } = watched;
@@ -58,7 +58,7 @@ export class PortWatcher {
     const delayMs =
       observed === undefined
         ? Math.min(this.#ageMs, RETRY_MS)
-        : pollDelayMs(portCheck, observed, status.state === 'starting');
+        : pollDelayMs(portCheck, observed, { status, labels });
     this.#cancel ??= this.#ports.timers.after(delayMs, () => {
       this.#ageMs += Math.max(delayMs, 1);
       // A read fails when the container exits, which the runner observes itself.
