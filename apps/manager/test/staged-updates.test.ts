@@ -99,7 +99,9 @@ test('every manager shows a viewer the step of a canary, and its traffic once it
 
 test('an operator promotes an update, which is audited, and a viewer cannot', async () => {
   const params = await startUpdate('blog', { strategy: 'blue-green', 'test-domain': 'next.blog.example' });
-  await expect(viewer.call('promoteRollout', { params })).rejects.toMatchObject({ code: 'permission_denied' });
+  await expect(viewer.call('promoteRollout', { params })).rejects.toMatchObject({
+    code: 'permission_denied',
+  });
   await expect(operator.call('promoteRollout', { params, query: { version: 1 } })).rejects.toMatchObject({
     code: 'version_conflict',
   });
@@ -110,7 +112,11 @@ test('an operator promotes an update, which is audited, and a viewer cannot', as
   expect(promotedBy).toMatch(/^token:/);
   expect(recordsOf(params.service, 'service.promote', 'rollout.promoted')).toEqual(
     expect.arrayContaining([
-      expect.objectContaining({ type: 'audit', outcome: 'ok', actor: expect.objectContaining({ name: promotedBy }) }),
+      expect.objectContaining({
+        type: 'audit',
+        outcome: 'ok',
+        actor: expect.objectContaining({ name: promotedBy }),
+      }),
       expect.objectContaining({ type: 'event', message: `update promoted by ${promotedBy ?? ''}` }),
     ]),
   );
@@ -131,11 +137,14 @@ test('a repeated promotion changes nothing, and sends no second event', async ()
 test.each([
   ['kept', 600_000, expect.objectContaining({ waitsFor: 'cleanup', weight: 100 })],
   ['released', 0, null],
-])('after the switch, the progress is shown only while the old tasks are kept: %s', async (stack, keepMs, stage) => {
-  const params = await startUpdate(stack, { strategy: 'blue-green' });
-  cluster.commit((tx) => applyStageDecision(tx, stored(params.service), { type: 'switch', keepMs }));
-  expect(await viewer.call('getRollout', { params })).toEqual({ stage });
-});
+])(
+  'after the switch, the progress is shown only while the old tasks are kept: %s',
+  async (stack, keepMs, stage) => {
+    const params = await startUpdate(stack, { strategy: 'blue-green' });
+    cluster.commit((tx) => applyStageDecision(tx, stored(params.service), { type: 'switch', keepMs }));
+    expect(await viewer.call('getRollout', { params })).toEqual({ stage });
+  },
+);
 
 test('an operator wakes all services of a stack, which is audited, and a viewer cannot', async () => {
   const names = ['idle_web', 'idle_db'];

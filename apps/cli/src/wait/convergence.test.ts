@@ -285,7 +285,11 @@ describe('staged updates and sleep', () => {
 
   test('the wait shows the step of a canary', () => {
     const stagedUpdate = { ...stage, liveVersion: 0, weight: 10, waitsFor: 'traffic' } as const;
-    const view = aService({ stagedUpdate, updateStatus: updateStatusOf('updating'), tasks: { running: 2, desired: 1 } });
+    const view = aService({
+      stagedUpdate,
+      updateStatus: updateStatusOf('updating'),
+      tasks: { running: 2, desired: 1 },
+    });
     expect(evaluate(view, [old, aTask('running')])).toEqual({
       state: 'waiting',
       text: 'canary at 10%, waiting for more traffic',
@@ -294,8 +298,14 @@ describe('staged updates and sleep', () => {
 
   test('old tasks that are kept for a rollback do not count as replicas', () => {
     const view = (running: number) => aService({ stagedUpdate: stage, tasks: { running, desired: 1 } });
-    expect(evaluate(view(1), [old, aTask('preparing')])).toMatchObject({ state: 'waiting', text: '0/1 running' });
-    expect(evaluate(view(2), [old, aTask('running')])).toMatchObject({ state: 'converged', text: '1/1 running' });
+    expect(evaluate(view(1), [old, aTask('preparing')])).toMatchObject({
+      state: 'waiting',
+      text: '0/1 running',
+    });
+    expect(evaluate(view(2), [old, aTask('running')])).toMatchObject({
+      state: 'converged',
+      text: '1/1 running',
+    });
     expect(evaluate(view(2), [{ ...old, desiredState: 'shutdown' }, aTask('running')]).state).toBe('waiting');
   });
 

@@ -79,5 +79,7 @@ test('an anonymous volume keeps a service awake, unless it is disposable', () =>
   expect(headlinesOf(checkStack({ web: { ...DOMAIN, ...SLEEP } }, addTask))).toEqual([
     expect.stringContaining('web stays awake, because a new task would lose the data'),
   ]);
-  expect(checkStack({ web: { ...DOMAIN, ...SLEEP, 'skep.disposable': 'true' } }, addTask).findings).toEqual([]);
+  expect(checkStack({ web: { ...DOMAIN, ...SLEEP, 'skep.disposable': 'true' } }, addTask).findings).toEqual(
+    [],
+  );
 });

@@ -40,11 +40,15 @@ Last good:   0 responses, 0 server errors
 
 test('rollout names only what a step still needs', async () => {
   const needs = async (change: object, analysis: object): Promise<string | undefined> =>
-    /Step needs: +(.*)/.exec(await rollout({ ...CANARY, ...change, analysis: { ...CANARY.analysis, ...analysis } }))?.[1];
+    /Step needs: +(.*)/.exec(
+      await rollout({ ...CANARY, ...change, analysis: { ...CANARY.analysis, ...analysis } }),
+    )?.[1];
   const enough = { canary: { responses: 101, errors: 1 } };
   expect(await needs({}, enough)).toBe('1m 30s more');
   expect(await needs({ waitsFor: 'traffic' }, { remainingMs: 0 })).toBe('100 successful responses');
-  expect(await needs({ waitsFor: 'traffic' }, { ...enough, remainingMs: 0 })).toBe('results within the limits');
+  expect(await needs({ waitsFor: 'traffic' }, { ...enough, remainingMs: 0 })).toBe(
+    'results within the limits',
+  );
   expect(await needs({ waitsFor: 'promotion' }, enough)).toBeUndefined();
   expect(await needs({ waitsFor: 'tasks', target: 100 }, {})).toBeUndefined();
 });
@@ -52,7 +56,9 @@ test('rollout names only what a step still needs', async () => {
 test('rollout shows the test domain until the switch, and then how long the old tasks stay', async () => {
   const { analysis: _analysis, ...common } = CANARY;
   const stage = { ...common, strategy: 'blue-green', steps: [100], testDomain: 'next.example' };
-  expect(await rollout({ ...stage, waitsFor: 'promotion' })).toMatch(/waiting for promotion\n.*\nTest domain: next\.example\n$/);
+  expect(await rollout({ ...stage, waitsFor: 'promotion' })).toMatch(
+    /waiting for promotion\n.*\nTest domain: next\.example\n$/,
+  );
   expect(await rollout({ ...stage, waitsFor: 'cleanup', keepUntilMs: Date.now() + 599_000 })).toMatch(
     /switched\n.*\nOld tasks: +kept for 9m.* more\n$/,
   );
@@ -64,7 +70,15 @@ test.each([
   ['wake', 'wake'],
 ])('%s calls each service, and stops at an error', async (verb, path) => {
   const spec = { name: 'web', mode: { type: 'global' }, task: { container: { image: 'app' } } };
-  const item = { id: 'w', version: 1, createdAtMs: 0, updatedAtMs: 0, spec, specVersion: 1, tasks: { running: 1, desired: 1 } };
+  const item = {
+    id: 'w',
+    version: 1,
+    createdAtMs: 0,
+    updatedAtMs: 0,
+    spec,
+    specVersion: 1,
+    tasks: { running: 1, desired: 1 },
+  };
   const { swarm, writes } = await fakeManager({
     [`POST /services/web/${path}`]: { rev: 1, item },
     [`POST /services/db/${path}`]: new SwarmError('failed_precondition', 'not possible'),

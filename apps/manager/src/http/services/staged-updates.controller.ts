@@ -68,7 +68,10 @@ export class StagedUpdatesController {
       },
       (tx) => {
         const isFirst = resolveService(tx, params.service).stagedUpdate?.promotedBy === undefined;
-        return { service: promoteUpdate(tx, { service: params.service, by, version: query.version }), isFirst };
+        return {
+          service: promoteUpdate(tx, { service: params.service, by, version: query.version }),
+          isFirst,
+        };
       },
     );
     return { rev, item: this.services.get(value.service.id) };
@@ -77,7 +80,10 @@ export class StagedUpdatesController {
   #view(tx: ReadTx, service: Service): StagedUpdateView | null {
     const { id, spec, specVersion, stagedUpdate } = service;
     // The record outlasts the update while an old task is on a node that is down.
-    if (stagedUpdate?.specVersion !== specVersion || (stagedUpdate.keepUntilMs ?? Infinity) <= this.duties.ports.clock.nowMs()) {
+    if (
+      stagedUpdate?.specVersion !== specVersion ||
+      (stagedUpdate.keepUntilMs ?? Infinity) <= this.duties.ports.clock.nowMs()
+    ) {
       return null;
     }
     const { firstVersion: _first, liveVersion: _live, ...stage } = stagedUpdate;
