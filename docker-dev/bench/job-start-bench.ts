@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { errorMessage } from '@skep/kernel';
@@ -7,6 +6,7 @@ import type { Task } from '@skep/model';
 
 import type { Lab } from '../lab/lab.ts';
 import { mustCall } from '../lab/local-api.ts';
+import { cpuMs } from './process-cpu.ts';
 import { withTemporaryLab } from './temporary-lab.ts';
 
 /** Benchmarks hourly jobs with real containers: the time from a tick to the running task, and the leader's CPU usage. */
@@ -18,14 +18,6 @@ const flags = benchOptions() as {
 const MINUTE_MS = 60_000;
 /** The part of each minute in which no job runs. */
 const IDLE = { fromMs: 15_000, untilMs: 55_000 };
-const CPU_TICK_MS = 10;
-
-/** Returns the CPU time of all threads of a process. */
-function cpuMs(pid = 0): number {
-  const [, stat = ''] = readFileSync(`/proc/${String(pid)}/stat`, 'utf8').split(') ');
-  const [user, system] = stat.split(' ').slice(11, 13);
-  return (Number(user) + Number(system)) * CPU_TICK_MS;
-}
 
 async function createJobs(socket: string, image: string): Promise<void> {
   for (let index = 0; index < flags.schedules; index += 1) {

@@ -166,6 +166,12 @@ const SINGLE = {
       ticks: integer('minutes to measure', 2),
     },
   },
+  previews: {
+    entry: 'tests/bench/previews-bench.ts',
+    summary: 'Measure the time from a pull request to its preview, and the cost of sleeping previews',
+    needsRoot: true,
+    options: { json, previews: integer('number of sleeping previews', 100, { max: 100 }) },
+  },
   run: {
     entry: 'docker-dev/bench/run-bench.ts',
     summary: 'Measure the time that "swarm run" adds to a program, and its parts',
