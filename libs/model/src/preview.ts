@@ -69,7 +69,7 @@ export const Preview = z.strictObject({
       error: z.string().optional(),
     })
     .optional(),
-  /** What the Git server has received last. */
+  /** What the Git server has received last. An empty text means that a request may have taken effect. */
   report: z.strictObject({ digest: z.string(), commentId: z.string().optional() }).optional(),
 });
 export type Preview = z.infer<typeof Preview>;

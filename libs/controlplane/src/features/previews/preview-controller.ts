@@ -1,6 +1,7 @@
-import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, isDeepEqual, isSwarmError } from '@skep/kernel';
 import type { Preview, PreviewHealth, PreviewSettings } from '@skep/model';
 import { applyPreviewChanges, planPreviews } from '@skep/orchestrator/control/previews/plan-previews';
+import { needsSeed } from '@skep/orchestrator/control/previews/preview-seed';
 import {
   attemptKeyOf,
   permittedCommitOf,
@@ -15,7 +16,7 @@ import { failureMessage } from '../deployments/service-outcome.ts';
 import { isFinalBuildError } from '../gitops/commit-builder.ts';
 import { isTransient } from '../gitops/git-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
-import { PreviewDeployer, needsSeed, previewUrlOf } from './preview-deployer.ts';
+import { PreviewDeployer, previewUrlOf } from './preview-deployer.ts';
 import type { PreviewPorts } from './preview-ports.ts';
 import { removeStep } from './preview-remover.ts';
 import { SourceWatcher } from './source-watcher.ts';
@@ -97,6 +98,7 @@ export class PreviewController<C extends Requester> implements Controller {
 
   /** New settings get a new watcher, because the list of the old ones may not apply. */
   #followSettings(tx: ReadTx): void {
+    const before = this.#watchers;
     this.#watchers = new Map(
       tx.list('stack').flatMap(({ name, git }) => {
         const settings = git?.previews && previewSettingsOf(tx, name);
@@ -110,6 +112,11 @@ export class PreviewController<C extends Requester> implements Controller {
         ];
       }),
     );
+    for (const [name, watcher] of before) {
+      if (this.#watchers.get(name) !== watcher) {
+        watcher.stop();
+      }
+    }
   }
 
   async #updateRecords(): Promise<boolean> {
@@ -197,7 +204,7 @@ export class PreviewController<C extends Requester> implements Controller {
     const git = this.#ports.view((tx) => requireStackGit(tx, preview.source));
     const deployer = new PreviewDeployer(this.#ports, { preview, settings, git, signal }, this.#term.signal);
     const [key, commit = ''] = [attemptKeyOf(preview, settings), permittedCommitOf(preview)];
-    const isSeeding = needsSeed(preview, settings);
+    const isSeeding = this.#ports.view((tx) => needsSeed(tx, preview, settings));
     try {
       if (isSeeding) {
         await deployer.seed();
@@ -215,8 +222,9 @@ export class PreviewController<C extends Requester> implements Controller {
       }
       const [error, nowMs] = [failureMessage(cause.message), this.#ports.clock.nowMs()];
       const retryAtMs = isFinalBuildError(cause) ? undefined : nowMs + RETRY_MS.rejected;
+      // An outage of the Git server, or the loss of a build node, does not end a seed.
       await this.#patch(preview, () =>
-        isSeeding
+        isSeeding && cause.details['isFinal'] !== false
           ? { removal: { cause: 'unscrubbed', sinceMs: nowMs, error } }
           : { attempt: defined({ key, error, retryAtMs }) },
       );
@@ -233,7 +241,10 @@ export class PreviewController<C extends Requester> implements Controller {
       if (removal !== undefined && removal.cause !== 'unscrubbed' && removal.error !== error) {
         await this.#ports.update(leaderContext(this.#ports), (tx) => {
           this.#term.signal.throwIfAborted();
-          tx.patch('preview', preview.id, { removal: { ...removal, error } });
+          // A completion that timed out may have been committed.
+          if (isDeepEqual(tx.get('preview', preview.id)?.removal, removal)) {
+            tx.patch('preview', preview.id, { removal: { ...removal, error } });
+          }
         });
       }
       throw cause;

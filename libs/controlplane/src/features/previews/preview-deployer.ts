@@ -155,7 +155,7 @@ export class PreviewDeployer<C extends Requester> {
     };
     const location = { ...git, ref: commit, paths: settings.paths ?? git.paths, variables };
     const isBuilding = git.build && true;
-    const fetched = await new StackFetcher(ports).read(preview.id, location, {
+    const reading = new StackFetcher(ports).read(preview.id, location, {
       caller: ports.callerFor(git.owner),
       owner: git.owner,
       purpose: 'deploy',
@@ -164,6 +164,11 @@ export class PreviewDeployer<C extends Requester> {
       signal,
       parse: ({ name, source, ...text }) =>
         ports.stacks.sources.read(name, { source, ...defined({ ...text, isBuilding }) }),
+    });
+    const fetched = await reading.catch((cause: unknown) => {
+      throw isSwarmError(cause)
+        ? new SwarmError(cause.code, cause.message, { cause, details: { ...cause.details, isFinal: false } })
+        : cause;
     });
     assert(fetched !== undefined, 'without a known commit there are files');
     if (fetched.stack.problem !== undefined) {
@@ -231,7 +236,3 @@ export function previewUrlOf(tx: ReadTx, preview: Preview, settings: PreviewSett
     ).href
   );
 }
-
-/** A preview that has run already keeps its data. */
-export const needsSeed = ({ seed, deployed }: Preview, settings: PreviewSettings): boolean =>
-  seed === undefined ? settings.seed !== undefined && deployed === undefined : seed.phase !== 'ready';

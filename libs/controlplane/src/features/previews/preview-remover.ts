@@ -1,10 +1,14 @@
-import { STACK_LABEL, type Preview } from '@skep/model';
+import { STACK_LABEL, type Preview, type Volume } from '@skep/model';
 import { completeRemoval } from '@skep/orchestrator/control/previews/preview-commands';
 import { activeSeedTransfers } from '@skep/orchestrator/control/previews/preview-seed';
+import type { ReadTx } from '@skep/store';
 
 import { leaderContext } from '../../consensus/state/state-access.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { PreviewPorts } from './preview-ports.ts';
+
+const volumesOf = (tx: ReadTx, id: string): Volume[] =>
+  tx.list('volume').filter(({ name }) => name.startsWith(`${id}_`));
 
 /** Runs the next steps of a removal. Returns false if it must wait for the nodes. Repeating it is safe. */
 export async function removeStep<C extends Requester>(
@@ -31,7 +35,14 @@ export async function removeStep<C extends Requester>(
     term.throwIfAborted();
     await ports.deleteData(preview);
     // The next preview with this name must not find the records of these volumes.
-    if (ports.view((tx) => tx.list('volume').some(({ name }) => name.startsWith(`${id}_`)))) {
+    if (ports.view((tx) => volumesOf(tx, id).length > 0)) {
+      // The inventory keeps the record of an absent volume that may have moved, as after a restore of the cluster.
+      await ports.update(leaderContext(ports), (tx) => {
+        term.throwIfAborted();
+        volumesOf(tx, id)
+          .filter(({ observed }) => observed?.missing === 'absent')
+          .forEach((each) => tx.remove('volume', each.id));
+      });
       return false;
     }
   }

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 
-import { backoffMs, defined, errorMessage } from '@skep/kernel';
+import { SwarmError, backoffMs, defined, errorMessage, isDeepEqual } from '@skep/kernel';
 import type { Preview, PreviewHead, PreviewHealth, PreviewSettings, StackGit } from '@skep/model';
 import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
 import { previewStatusOf, stateOfDeployment } from '@skep/orchestrator/control/previews/preview-state';
@@ -30,8 +30,6 @@ interface Activity {
   error?: PreviewHealth['error'];
 }
 
-const digestOfReport = (report: Report): string => hash('sha256', JSON.stringify(report)).slice(0, 16);
-
 /** Reads the pull requests and branches of one stack, and reports the results to its Git server. */
 export class SourceWatcher<C extends Requester> {
   readonly settings: PreviewSettings;
@@ -41,6 +39,7 @@ export class SourceWatcher<C extends Requester> {
   readonly #term: Term;
   readonly #source: string;
   readonly #forge: Forge | undefined;
+  readonly #abort = new AbortController();
   readonly #polling: Activity = { notBeforeMs: 0, failures: 0 };
   readonly #reporting: Activity = { notBeforeMs: 0, failures: 0 };
   #polledMs = -Infinity;
@@ -50,7 +49,12 @@ export class SourceWatcher<C extends Requester> {
 
   constructor(ports: PreviewPorts<C>, term: Term, source: string, settings: PreviewSettings) {
     [this.#ports, this.#term, this.#source, this.settings] = [ports, term, source, settings];
-    this.#forge = ports.openForge(settings, term.signal);
+    this.#forge = ports.openForge(settings, AbortSignal.any([term.signal, this.#abort.signal]));
+  }
+
+  /** Cancels its requests, which would race with the reports of the next watcher. */
+  stop(): void {
+    this.#abort.abort(new SwarmError('cancelled', 'the settings of the previews have changed'));
   }
 
   get health(): PreviewHealth {
@@ -91,13 +95,19 @@ export class SourceWatcher<C extends Requester> {
     return this.#unsent(preview) === undefined;
   }
 
+  /** A restore of the cluster changes all digests, because the Git server may have reports that are newer than the backup. */
+  #digestOf(report: Report): string {
+    const restoredAtMs = this.#ports.view((tx) => tx.cluster()?.recovery?.sinceMs);
+    return hash('sha256', JSON.stringify([report, restoredAtMs])).slice(0, 16);
+  }
+
   #unsent(preview: Preview): Report | undefined {
     const report = previewReportOf(
       preview,
       this.#ports.view((tx) => previewStatusOf(tx, preview).state),
     );
     const isEmpty = this.#forge === undefined || (report.status ?? report.comment) === undefined;
-    return isEmpty || digestOfReport(report) === preview.report?.digest ? undefined : report;
+    return isEmpty || this.#digestOf(report) === preview.report?.digest ? undefined : report;
   }
 
   /** After a failure, another report goes first, so that a locked pull request does not block the others. */
@@ -132,18 +142,29 @@ export class SourceWatcher<C extends Requester> {
 
   async #send(forge: Forge, { id, head, report: sent }: Preview, report: Report): Promise<void> {
     const { commit, status, comment: body } = report;
+    const digest = this.#digestOf(report);
+    // A request can take effect without a response, so the previous digest must not outlast it.
+    await this.#record(id, { digest: '', commentId: sent?.commentId ?? (body && '') });
     if (status !== undefined) {
       await forge.setStatus(commit, status);
     }
     const marker = commentMarkerOf(this.#source);
+    const knownId = sent?.commentId === '' ? undefined : sent?.commentId;
     const commentId =
       body &&
       head.pullRequest &&
-      (await forge.upsertComment(head.pullRequest.number, { marker, body, id: sent?.commentId }));
+      (await forge.upsertComment(head.pullRequest.number, { marker, body, id: knownId }));
+    await this.#record(id, { digest, commentId });
+  }
+
+  async #record(id: string, fields: NonNullable<Preview['report']>): Promise<void> {
+    const report = defined<typeof fields>(fields);
     await this.#ports.update(leaderContext(this.#ports), (tx) => {
       this.#term.signal.throwIfAborted();
-      if (tx.get('preview', id) !== undefined) {
-        tx.patch('preview', id, { report: defined({ digest: digestOfReport(report), commentId }) });
+      this.#abort.signal.throwIfAborted();
+      const preview = tx.get('preview', id);
+      if (preview !== undefined && !isDeepEqual(preview.report, report)) {
+        tx.patch('preview', id, { report });
       }
     });
   }

@@ -12,7 +12,8 @@ import {
   removePreview,
   setPreviewSettings,
 } from './preview-commands.ts';
-import { permittedCommitOf, previewStatusOf, previewsOf } from './preview-state.ts';
+import { needsSeed, startSeed } from './preview-seed.ts';
+import { permittedCommitOf, previewStatusOf, previewsOf, resolvePreview } from './preview-state.ts';
 
 const owner = { actor: 'local:root', principal: { kind: 'local', name: 'root' } } as never;
 const SETTINGS: PreviewSettings = {
@@ -149,4 +150,16 @@ test('a move to another project, and turning previews off, remove them without a
   db.run((tx) => setPreviewSettings(tx, 'shop', undefined));
   settle(undefined);
   expect(db.view.list('preview')).toMatchObject([{ removal: { cause: 'closed' } }]);
+});
+
+test('does not seed a preview whose stack was deployed just before a failover', () => {
+  const settings = { ...SETTINGS, seed: { stack: 'shop' } };
+  settle([request(1)]);
+  const preview = resolvePreview(db.view, 'shop', '1');
+  expect(needsSeed(db.view, preview, settings)).toBe(true);
+  addStack(ONE);
+  expect(needsSeed(db.view, preview, settings)).toBe(false);
+  expect(() =>
+    db.run((tx) => startSeed(tx, preview, { stack: 'shop', copies: [] }, { newId: () => 'group' })),
+  ).toThrow('has already started');
 });

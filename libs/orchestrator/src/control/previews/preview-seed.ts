@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { isDataDirectory, isTransferActive, type Preview } from '@skep/model';
+import { isDataDirectory, isTransferActive, type Preview, type PreviewSettings } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { transfersOf } from '../../volumes/transfer-groups.ts';
@@ -8,6 +8,13 @@ import { newestStackBackup, type StackVolumeCopy } from '../stack-restore/choose
 import { restoreVolumes } from '../volumes/volume-restore.ts';
 import { nameInPreview } from './preview-state.ts';
 
+/** A preview that has run already keeps its data. After a failover, its stack can exist without `deployed`. */
+export function needsSeed(tx: ReadTx, { id, seed, deployed }: Preview, settings: PreviewSettings): boolean {
+  return seed === undefined
+    ? settings.seed !== undefined && (deployed ?? tx.byName('stack', id)) === undefined
+    : seed.phase !== 'ready';
+}
+
 /** Starts to restore the volumes of a stack's latest backup, under the names of a preview. @throws SwarmError. */
 export function startSeed(
   tx: WriteTx,
@@ -15,6 +22,10 @@ export function startSeed(
   { stack, copies }: { readonly stack: string; readonly copies: readonly StackVolumeCopy[] },
   env: ControlEnv,
 ): void {
+  // A write that timed out may have been committed since the caller's check.
+  if ((tx.get('preview', preview.id)?.seed ?? tx.byName('stack', preview.id)) !== undefined) {
+    throw new SwarmError('cancelled', `preview ${preview.id} has already started`);
+  }
   const backup = newestStackBackup(tx, stack, copies);
   const saved = copies.filter(
     (copy) => copy.backup === backup && copy.stack === stack && !isDataDirectory(copy.name),
