@@ -122,6 +122,7 @@ const SEEDS = {
   canary: { from: 3, test: 0, full: 8, soak: 500 },
   sleep: { from: 3, test: 0, full: 4, soak: 500 },
   vault: { from: 3, test: 0, full: 2, soak: 500 },
+  previews: { from: 5, test: 0, full: 2, soak: 500 },
   combined: { from: 9, test: 3, full: 8, soak: 500 },
 };
 

@@ -35,6 +35,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 canary: canary and blue-green updates;
                 sleep: a stack that sleeps while it is idle;
                 vault: secrets that follow values in Vault;
+                previews: previews of pull requests and branches;
                 combined: a random subset of all features, with availability checks
                 (default: all)
   --seed N      run one seed, and print its scenario and result

@@ -30,6 +30,7 @@ const SEEDS_MAX: Readonly<Record<World, number>> = {
   canary: 30,
   sleep: 20,
   vault: 8,
+  previews: 12,
   combined: 12,
 };
 
@@ -179,6 +180,15 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   readStaleVault: ['vault', 3, 'anytime_valuesAreInOrder'],
   splitVaultRead: ['vault', 2, 'anytime_valuesChangeTogether'],
   forgetFollowers: ['vault', 3, 'eventually_currentValueIsUsed'],
+  hideFork: ['previews', 1, 'anytime_forkNeedsApproval'],
+  ignorePreviewMaximum: ['previews', 2, 'anytime_previewMaximumHolds'],
+  emptyListInOutage: ['previews', 2, 'anytime_removalHasCause'],
+  deleteSourceVolume: ['previews', 1, 'anytime_sourceIsUntouched'],
+  skipScrub: ['previews', 2, 'anytime_scrubComesFirst'],
+  reportSuccessEarly: ['previews', 1, 'anytime_successIsLive'],
+  skipCommentSearch: ['previews', 7, 'anytime_oneCommentPerRequest'],
+  dropFinalStatus: ['previews', 1, 'eventually_previewMatchesHead'],
+  keepPreviewImages: ['previews', 1, 'finally_previewLeavesNothing'],
   stopLostTasks: ['combined', 1, 'anytime_healthyTaskStays'],
   preferReplacement: ['combined', 1, 'anytime_originalIsKept'],
   ignorePeers: ['combined', 1, 'anytime_reachableNodeKeepsTasks'],

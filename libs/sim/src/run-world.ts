@@ -14,6 +14,7 @@ import { drawLeaseScenario, leaseExtensions } from './leases/leases-world.ts';
 import { ONE_OFF_EXTENSIONS, drawOneOffScenario } from './one-off/one-off-world.ts';
 import { POOL_EXTENSIONS } from './pools/pools-world.ts';
 import { PRE_START_EXTENSIONS } from './pre-start/pre-start-world.ts';
+import { drawPreviewsScenario, previewExtensions } from './previews/previews-world.ts';
 import { drawProxyScenario } from './proxy/proxy-scenario.ts';
 import { QUOTA_EXTENSIONS } from './quotas/quotas-world.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
@@ -103,6 +104,7 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   vault: cluster('vault', drawControllersScenario, () => ({
     vault: (context) => new VaultExtension(context),
   })),
+  previews: cluster('previews', drawPreviewsScenario, previewExtensions),
   combined: cluster('combined', drawCombinedScenario, combinedExtensions),
 };
 

@@ -33,6 +33,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   canary: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   sleep: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   vault: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
+  previews: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   combined: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
 };
 const TIMEOUT_MS = 600_000;
@@ -80,6 +81,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   canary: { canarySteps: 1, switches: 1, canaryAborts: 0, healthyStops: 5 },
   sleep: { sleeps: 1, wakes: 1, heldRequests: 1, servedRequests: 1 },
   vault: { leaders: 1, vaultRotations: 3, vaultRollouts: 2, vaultFailures: 0 },
+  previews: { liveCommits: 1, removedPreviews: 0, scrubbedPreviews: 0, forgeFailures: 1 },
   combined: {
     singleFaults: 0,
     healthyStops: 5,

@@ -138,6 +138,17 @@ export const PLANTS = {
     'loopsIgnoreSleep',
   ],
   vault: ['rotateEqualValue', 'readStaleVault', 'splitVaultRead', 'forgetFollowers'],
+  previews: [
+    'hideFork',
+    'ignorePreviewMaximum',
+    'emptyListInOutage',
+    'deleteSourceVolume',
+    'skipScrub',
+    'reportSuccessEarly',
+    'skipCommentSearch',
+    'dropFinalStatus',
+    'keepPreviewImages',
+  ],
   combined: [
     'stopLostTasks',
     'preferReplacement',
