@@ -23,8 +23,8 @@ import { SourceWatcher } from './source-watcher.ts';
 
 const TICK_MS = 2000;
 const DEPLOYS_MAX = 4;
-/** The delays after a fault of the cluster, after a rejected commit, and between the steps of a removal. */
-const RETRY_MS = { transient: 5000, rejected: 300_000, removal: 1000 } as const;
+/** The delays after a fault of the cluster, after the first and each further failure of a commit, and between the steps of a removal. */
+const RETRY_MS = { transient: 5000, first: 15_000, rejected: 300_000, removal: 1000 } as const;
 /** The record of a closed preview waits this long for its last comment. */
 const LAST_REPORT_MS = 3_600_000;
 
@@ -221,7 +221,8 @@ export class PreviewController<C extends Requester> implements Controller {
         throw cause;
       }
       const [error, nowMs] = [failureMessage(cause.message), this.#ports.clock.nowMs()];
-      const retryAtMs = isFinalBuildError(cause) ? undefined : nowMs + RETRY_MS.rejected;
+      const delayMs = preview.attempt?.key === key ? RETRY_MS.rejected : RETRY_MS.first;
+      const retryAtMs = isFinalBuildError(cause) ? undefined : nowMs + delayMs;
       // An outage of the Git server, or the loss of a build node, does not end a seed.
       await this.#patch(preview, () =>
         isSeeding && cause.details['isFinal'] !== false
