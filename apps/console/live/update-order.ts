@@ -10,3 +10,7 @@ export function updateOrder(
   }
   return service.spec[phase]?.order === 'start-first' ? 'forced' : 'stopfirst';
 }
+
+/** Whether a service has canary or blue-green updates, to which the order and the parallelism do not apply. */
+export const isStaged = ({ labels }: OrderSource['spec']): boolean =>
+  ['canary', 'blue-green'].includes(labels?.['skep.update.strategy'] ?? '');

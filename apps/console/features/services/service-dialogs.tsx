@@ -10,7 +10,7 @@ import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { useWaitForRevision } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { updateOrder } from '../../live/update-order.ts';
+import { isStaged, updateOrder } from '../../live/update-order.ts';
 import { routes } from '../../navigation/routes.ts';
 import { StepperField } from '../../ui/controls/field.tsx';
 import { ActionDialog, type ActionDialogProps } from '../../ui/dialogs/action-dialog.tsx';
@@ -150,10 +150,14 @@ function RestartDialog({ service, onClose }: DialogProps) {
       permission="service.operate"
       onClose={onClose}
       title={t('restartTitle', { name })}
-      description={t('restartText', {
-        count: update?.parallelism ?? 1,
-        order: updateOrder(service, 'update'),
-      })}
+      description={
+        isStaged(service.spec)
+          ? t('restartStaged')
+          : t('restartText', {
+              count: update?.parallelism ?? 1,
+              order: updateOrder(service, 'update'),
+            })
+      }
       confirm={t('restart')}
       command={`swarm service update --force ${name}`}
       act={() => call('restartService', { params: { service: service.id }, body: {} })}

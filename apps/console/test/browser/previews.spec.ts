@@ -2,6 +2,7 @@ import type { Page } from '@playwright/test';
 
 import type { PreviewView, PreviewsView } from '@skep/contract';
 
+import { GitServer } from '@skep/controlplane/testing';
 import { axeViolations } from './axe.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
 import { createProject } from './project-setup.ts';
@@ -145,4 +146,31 @@ test('lists previews, and approves only the commit that it has shown', async ({ 
       ['POST', 'previews/sync', null],
     ]);
   expect(faults).toEqual([]);
+});
+
+test('a branch of a real repository gets a preview, whose stack opens', async ({ page, manager, faults }) => {
+  const server = await new GitServer().start();
+  try {
+    const web = 'services:\n  web:\n    image: nginx:1.30\n    ports: ["8080:80"]\n';
+    server.commit({ 'compose.yaml': web });
+    server.git('shop', 'branch', 'next');
+    await manager.admin.call('deployStackGit', {
+      params: { stack: 'shop' },
+      body: { address: server.address() },
+    });
+    await openLive(page, '/stack?name=shop&tab=git');
+    await page.getByRole('button', { name: 'Enable previews…' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByLabel('Domain').fill('preview.example.com');
+    await dialog.getByLabel('Deploy pull requests').uncheck();
+    await dialog.getByLabel('Branches').fill('next');
+    await page.keyboard.press('Enter');
+    const row = page.getByRole('list', { name: 'Previews' }).getByRole('listitem');
+    await expect(row.getByRole('link', { name: /shop-next\.preview/ })).toBeVisible({ timeout: 20_000 });
+    await row.getByRole('link', { name: /^Stack/ }).click();
+    await expect(page.getByRole('heading', { name: 'previews--shop-next', level: 1 })).toBeVisible();
+    expect(faults).toEqual([]);
+  } finally {
+    server.stop();
+  }
 });

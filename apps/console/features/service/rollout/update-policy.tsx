@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import type { OrderSource, RolloutPhase } from '@skep/model/update-order';
 
-import { updateOrder } from '../../../live/update-order.ts';
+import { isStaged, updateOrder } from '../../../live/update-order.ts';
 import { useDuration } from '../../../ui/format/quantity.tsx';
 
 interface UpdatePolicyProps {
@@ -17,6 +17,9 @@ export function UpdatePolicy({ service, phase }: UpdatePolicyProps) {
   const t = useTranslations('service');
   const duration = useDuration();
   const policy = service.spec[phase];
+  if (isStaged(service.spec)) {
+    return t('stagedPolicy');
+  }
   return t('updatePolicy', {
     count: policy?.parallelism ?? 1,
     order: updateOrder(service, phase),
