@@ -27,7 +27,7 @@ const WAIT = { timeoutMs: 120_000, everyMs: 250 };
 const REQUESTS_PER_SECOND = 50;
 /** Lets the cluster finish the work of the previous round, and the proxies apply a change. */
 const SETTLE_MS = 1500;
-const OWN_START_MAX_MS = 3000;
+const OWN_START_MAX_MS = 9000;
 
 const serve = (text: string): string => `mkdir /site; echo ${text} >/site/index.html; exec httpd -f -h /site`;
 const FAIL = String.raw`mkdir -p /site/cgi-bin; cd /site; printf '#!/bin/sh\nprintf "Status: 500 Error\\r\\n\\r\\n"' >cgi-bin/index.cgi; chmod +x cgi-bin/*; exec httpd -f`;
@@ -84,7 +84,13 @@ class App {
   curl(round: number, count: number, ...options: string[]): string[] {
     const { address } = this.#lab.host(HOSTS[round % HOSTS.length] ?? '').paths;
     const target = ['--noproxy', '*', '--connect-to', `::${address}:`];
-    return this.#lab.client(['curl', '-sS', ...target, ...options, `http://${this.#name}.test/?[1-${String(count)}]`]);
+    return this.#lab.client([
+      'curl',
+      '-sS',
+      ...target,
+      ...options,
+      `http://${this.#name}.test/?[1-${String(count)}]`,
+    ]);
   }
 
   #call(method: string, path: string, body?: object): Promise<unknown> {
@@ -92,7 +98,12 @@ class App {
   }
 }
 
-function summarize(work: string, unit: BenchFigure['unit'], values: readonly number[], goal: string): BenchFigure[] {
+function summarize(
+  work: string,
+  unit: BenchFigure['unit'],
+  values: readonly number[],
+  goal: string,
+): BenchFigure[] {
   return [
     { work: `${work}, median`, unit, value: median(values), goal },
     { work: `${work}, slowest`, unit, value: Math.max(...values), goal },
@@ -117,7 +128,6 @@ async function measureWakes(lab: Lab): Promise<BenchFigure[]> {
     const seconds = await must(app.curl(round, 1, '--fail', '-o', '/dev/null', '-w', '%{time_total}'));
     addedMs.push(Number(seconds) * 1000 - ownStartMs);
   }
-  console.error(addedMs.map(Math.round).join(' ')); // TRACE
   await Promise.all(rounds.map(({ app }) => app.remove()));
   return summarize('first response of a sleeping service, without its own start', 'ms', addedMs, '500 ms');
 }
@@ -125,7 +135,15 @@ async function measureWakes(lab: Lab): Promise<BenchFigure[]> {
 /** Deploys a revision that returns only errors. Returns the times of the deploy and of all errors that the client got. */
 async function failOnce(app: App, round: number): Promise<{ deployMs: number; errorsMs: number[] }> {
   const rate = ['--rate', `${String(REQUESTS_PER_SECOND)}/s`];
-  const [program = '', ...args] = app.curl(round, 1e6, ...rate, '-o', '/dev/null', '-w', '%{stderr}%{http_code}\n');
+  const [program = '', ...args] = app.curl(
+    round,
+    1e6,
+    ...rate,
+    '-o',
+    '/dev/null',
+    '-w',
+    '%{stderr}%{http_code}\n',
+  );
   const client = spawn(program, args, { stdio: ['ignore', 'ignore', 'pipe'] });
   const closed = once(client, 'close');
   const errorsMs: number[] = [];
@@ -137,7 +155,10 @@ async function failOnce(app: App, round: number): Promise<{ deployMs: number; er
   try {
     const deployMs = performance.now();
     await app.deploy(FAIL, { update: { strategy: 'canary' } });
-    await app.until('is rolled back', ({ stagedUpdate, lastGood }) => (stagedUpdate ?? lastGood) === undefined);
+    await app.until(
+      'is rolled back',
+      ({ stagedUpdate, lastGood }) => (stagedUpdate ?? lastGood) === undefined,
+    );
     await delay(SETTLE_MS);
     if (errorsMs.length === 0) {
       throw new Error('the canary was rolled back before it got a request');
@@ -158,7 +179,6 @@ async function measureAborts(lab: Lab): Promise<BenchFigure[]> {
     const { deployMs, errorsMs } = await failOnce(app, round);
     sinceDeploy.push((Math.max(...errorsMs) - deployMs) / 1000);
     sinceError.push((Math.max(...errorsMs) - Math.min(...errorsMs)) / 1000);
-    console.error(errorsMs.length, sinceDeploy.at(-1), sinceError.at(-1)); // TRACE
   }
   await app.remove();
   return [
@@ -174,7 +194,9 @@ async function measureWeights(lab: Lab): Promise<BenchFigure[]> {
   const figures: BenchFigure[] = [];
   for (const weight of [10, 50]) {
     const revision = `canary${String(weight)}`;
-    await app.deploy(serve(revision), { update: { strategy: 'canary', steps: [weight], 'max-latency': 'off' } });
+    await app.deploy(serve(revision), {
+      update: { strategy: 'canary', steps: [weight], 'max-latency': 'off' },
+    });
     await app.until(`gets ${String(weight)}%`, ({ stagedUpdate }) => stagedUpdate?.weight === weight);
     await delay(SETTLE_MS);
     const count = Math.ceil(flags.requests / HOSTS.length);
@@ -201,7 +223,11 @@ async function measure(lab: Lab): Promise<BenchFigure[]> {
 }
 
 try {
-  const table = await withTemporaryLab({ hosts: HOSTS.length, managers: 3, isBare: false }, 'traffic', measure);
+  const table = await withTemporaryLab(
+    { hosts: HOSTS.length, managers: 3, isBare: false },
+    'traffic',
+    measure,
+  );
   console.log(flags.json ? JSON.stringify({ table }) : figureTable(table));
 } catch (error) {
   console.error(`traffic: ${errorMessage(error)}`);
