@@ -1,6 +1,6 @@
 import type { BodyOf, SopsKeysView, VaultView } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs, unwrap } from '@skep/kernel';
-import { DEFAULT_VAULT_INTERVAL_MS } from '@skep/model';
+import { DEFAULT_VAULT_INTERVAL_MS } from '@skep/model/vault';
 
 import { ago, note, print, printList, type ListOptions } from '../../terminal/output.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
@@ -12,10 +12,7 @@ export function registerSops(program: Command): void {
   group
     .command('key')
     .description('print the public key of the project')
-    .examples(
-      'sops encrypt --age "$(swarm sops key)" --in-place secrets.env',
-      'swarm --project staging sops key',
-    )
+    .examples('sops encrypt --age "$(swarm sops key)" --in-place secrets.env')
     .handle(async ({ connection }) => {
       print((await connection.client.call('listSopsKeys', {})).items[0]?.recipient ?? '');
     });
@@ -109,7 +106,7 @@ function registerVaultSet(group: Command): void {
     )
     .examples(
       'swarm vault set --credential-file token.txt https://vault.example.com:8200',
-      'swarm --project production vault set --role-id "$ROLE_ID" https://vault.example.com:8200',
+      'swarm vault set --role-id "$ROLE_ID" https://vault.example.com:8200',
     )
     .option('--credential-file <file>', 'read the token or secret ID from a file')
     .option('--keep-credential', 'keep the stored token or secret ID')

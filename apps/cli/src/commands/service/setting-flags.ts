@@ -46,7 +46,7 @@ export function addSettingFlags(command: Command, flags: readonly SettingFlag[])
       isSwitch ? `--${name}` : `--${name} <${value}>`,
       hasDefault ? `${help} (default: ${fallback})` : help,
     );
-    if (removal === false && !hasDefault && settingGroupOf(label) === undefined) {
+    if (removal === false && !hasDefault && (valueKey === undefined || settingGroupOf(label) === undefined)) {
       command.option(`--no-${name}`, `remove the label ${label}`);
     }
   }
