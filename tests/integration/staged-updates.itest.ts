@@ -126,6 +126,10 @@ test('a canary gets its share of new clients, and a browser stays on one revisio
   expect(later.filter(({ setCookie }) => setCookie !== '')).toEqual([]);
 });
 
+test('the list of services shows the canary', async () => {
+  expect(await swarm('service ls')).toMatch(/shop_web .* 2\/2 \(canary at 30%/);
+});
+
 test('a service that depends on a canary is updated before the switch', async () => {
   const revision = async () => (await fixture.swarm('h1', 'exec shop_worker sh -c', 'echo $REVISION')).stdout;
   await expect.poll(revision, WAIT).toBe('v3\n');

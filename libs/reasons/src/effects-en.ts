@@ -8,6 +8,9 @@ export const effectsEn = {
     'The route of {domain} will change, and use the port that the image exposes, or port {port}.',
   'route.moved': 'Domain {domain} will move here from another service, once this one is ready.',
   'route.start-first': 'Each new task will start before the old one stops (start-first).',
+  'route.canary':
+    'The new tasks will get a growing share of the requests, and then replace the old ones (canary).',
+  'route.blue-green': 'All new tasks will start, and the traffic will then switch to them (blue-green).',
   'route.stop-first': 'Each old task will stop before the new one starts (stop-first).',
   'redirect.on': 'Domain {domain} will redirect to {target}.',
   'redirect.changed': 'Domain {domain} will redirect to {target} instead.',

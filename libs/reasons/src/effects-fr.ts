@@ -9,6 +9,10 @@ export const effectsFr = {
     'La route de {domain} sera modifiée et utilisera le port exposé par l’image, ou le port {port}.',
   'route.moved': 'Le domaine {domain} sera repris à un autre service dès que celui-ci sera prêt.',
   'route.start-first': 'Chaque nouvelle tâche démarrera avant l’arrêt de l’ancienne (start-first).',
+  'route.canary':
+    'Les nouvelles tâches recevront une part croissante des requêtes, puis remplaceront les anciennes (canary).',
+  'route.blue-green':
+    'Toutes les nouvelles tâches démarreront, puis le trafic basculera vers elles (blue-green).',
   'route.stop-first': 'Chaque ancienne tâche s’arrêtera avant le démarrage de la nouvelle (stop-first).',
   'redirect.on': 'Le domaine {domain} redirigera vers {target}.',
   'redirect.changed': 'Le domaine {domain} redirigera désormais vers {target}.',

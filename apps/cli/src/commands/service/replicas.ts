@@ -1,6 +1,8 @@
 import type { ServiceView } from '@skep/contract';
 
+import { activeStageOf } from '@skep/model/staged-update';
 import { formatSchedule } from '../../terminal/schedule-text.ts';
+import { formatStage } from '../../terminal/stage-text.ts';
 
 /**
  * Formats the healthy and desired slots of a service or stack, as the console shows them. It counts running tasks instead
@@ -18,6 +20,10 @@ export function formatReplicas(service: ServiceView, nowMs: number): string {
   const { mode } = spec;
   if ((stopped ?? sleeping) !== undefined) {
     return `${formatCounts(service)} (${stopped === undefined ? 'sleeping' : 'stopped'})`;
+  }
+  const stage = service.stagedUpdate && activeStageOf(service);
+  if (stage !== undefined) {
+    return `${formatCounts(service)} (${formatStage(stage)})`;
   }
   if (schedule !== undefined) {
     return `${formatCounts(service)} (${formatSchedule(schedule, nowMs)})`;

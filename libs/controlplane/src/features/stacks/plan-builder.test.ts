@@ -35,3 +35,10 @@ test('names the order only if the tasks behind a domain restart', () => {
   expect(plan(false, {}, NEW_IMAGE).effects).toMatchObject([{ code: 'route.stop-first' }]);
   expect(plan(true, {}, { update: STOP_FIRST }).effects).toBeUndefined();
 });
+
+test.each(['canary', 'blue-green'])('names the strategy %s instead of the order', (strategy) => {
+  const labels = { 'skep.domain': 'a.test', 'skep.update.strategy': strategy };
+  expect(plan(true, { labels }, { ...NEW_IMAGE, labels }).effects).toMatchObject([
+    { code: `route.${strategy}` },
+  ]);
+});

@@ -5,6 +5,7 @@ import { parseAutoscale } from '@skep/model/autoscale-labels';
 import { declaredPortOf } from '@skep/model/port-readiness';
 import { MANUAL_SCHEDULE, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { findSetting, settingGroupOf, settingNameOf, targetsOf } from '@skep/model/settings';
+import { activeStageOf } from '@skep/model/staged-update';
 import { updateOrderOf } from '@skep/model/update-order';
 import { scheduleSettingsOf } from '@skep/orchestrator';
 import { fill } from '@skep/reasons';
@@ -53,7 +54,9 @@ export function trafficEffects(service: Service, restartsTasks: boolean): Effect
   const hasOrder = restartsTasks && routesOf(service.spec).length > 0;
   return [
     ...(service.handover?.incoming ?? []).map((domain) => toEffect('route.moved', { domain })),
-    ...(hasOrder ? [toEffect(`route.${updateOrderOf(service, phase)}`, {})] : []),
+    ...(hasOrder
+      ? [toEffect(`route.${activeStageOf(service)?.strategy ?? updateOrderOf(service, phase)}`, {})]
+      : []),
   ];
 }
 
