@@ -66,7 +66,7 @@ class Bench {
   /** Opens a pull request that changes no file of the image. Returns the time just before that. */
   async propose(number: number): Promise<number> {
     const [{ server }, branch] = [this.#gitea, `change-${String(number)}`];
-    await server.commitFiles(this.#user, this.#repo, branch, { 'notes.md': branch }, { from: 'main' });
+    await server.commitFiles(this.#user, this.#repo, branch, { 'notes.txt': branch }, { from: 'main' });
     const startMs = performance.now();
     await server.openPullRequest(this.#user, this.#repo, branch);
     return startMs;

@@ -8,9 +8,9 @@ import type {
   Secret,
   Service,
   SsoStatus,
-  VaultCheck,
 } from '@skep/model';
 import type { FloatingIpHookStatus } from '@skep/model/floating-ip';
+import type { VaultCheck } from '@skep/model/vault';
 import type { NodeLookup, QuorumLoss, ServiceSummary } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

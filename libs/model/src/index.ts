@@ -212,7 +212,7 @@ export {
   type QuotaResource,
 } from './quota.ts';
 export { ObjectName, PayloadName } from './name.ts';
-export { CustomRole, Project, RoleBinding, Share, SharedKind, BindingKind } from './project.ts';
+export { CustomRole, Project, RoleBinding, Share, SharedKind, BindingKind, type SopsKey } from './project.ts';
 export {
   ALL_PROJECTS,
   DEFAULT_PROJECT,
@@ -491,14 +491,6 @@ export {
 } from './finding.ts';
 export { isSidecar, parseSidecarNetwork, sidecarNetwork, sidecarTargetOf } from './sidecar.ts';
 export { isTimeZone } from './settings/value-types.ts';
-export type { SopsKey } from './project.ts';
-export {
-  DEFAULT_VAULT_INTERVAL_MS,
-  VAULT_LABEL,
-  VaultSettings,
-  type VaultCheck,
-  type VaultConnection,
-} from './vault.ts';
 export { Preview, PreviewHead, PreviewState, type PreviewHealth } from './preview.ts';
 export { ForgeKind, ForgeRepository, PREVIEW_DEFAULTS, PreviewOptions } from './preview-settings.ts';
 export { PreviewSettings } from './stack-git.ts';

@@ -1,5 +1,6 @@
 import { autoscaleEn } from './autoscale-en.ts';
 import { certificatesEn } from './certificates-en.ts';
+import { detailsEn } from './details-en.ts';
 import { domainsEn } from './domains-en.ts';
 import { effectsEn } from './effects-en.ts';
 import { failoverEn } from './failover-en.ts';
@@ -411,55 +412,7 @@ export const en = {
     'cluster.recovered': 'Cluster recovery finished. Scheduled backups have resumed.',
   },
   /** Audit log details, by the code of each part. See detail.ts. */
-  details: {
-    none: 'no change',
-    withMore: '{what}: {more}',
-    image: 'image {what}',
-    role: 'role {what}',
-    changed: 'changed {what}',
-    ownChanged: 'changed own {what}',
-    rollback: 'rollback to revision {what}',
-    toRevision: 'to revision {what}',
-    revision: 'revision {what}',
-    allSessions: 'all sessions',
-    batch: 'batch',
-    allLogins: 'all sessions and CLI logins',
-    labels: 'labels',
-    onNode: 'on {what}',
-    unused: 'unused',
-    totp: 'authenticator app',
-    passkey: 'passkey {what}',
-    withTotp: 'with an authenticator app',
-    withPasskey: 'with a passkey',
-    withRecoveryCode: 'with a recovery code',
-    ssoAccount: 'account {what} at {more}',
-    ssoSuspended: 'suspended: {what}',
-    ssoResumed: 'no longer suspended',
-    ssoRole: 'role changed from {what} to {more}',
-    groupsAdded: 'groups added: {what}',
-    groupsRemoved: 'groups removed: {what}',
-    linkMade: 'created a password link',
-    linkUsed: 'set the password with a link',
-    newVersion: 'new version',
-    forServices: 'for {what}',
-    byWebhook: 'by webhook',
-    fromVault: 'new value from Vault',
-    byWatch: 'by image watch',
-    pulled: 'pulled again',
-    login: 'with registry credentials',
-    joined: 'joined as {what}',
-    shell: 'shell',
-    same: 'values match',
-    other: 'values differ',
-    program: 'command {what}',
-    day: 'role {what}, {more} day',
-    days: 'role {what}, {more} days',
-    nothing: 'nothing changed',
-    created: 'created {what}',
-    updated: 'updated {what}',
-    replaced: 'replaced {what}',
-    removed: 'removed {what}',
-  },
+  details: detailsEn,
   /** The meaning of well-known exit codes. */
   exitCodes: {
     126: 'command not executable',

@@ -2,12 +2,12 @@ import { SwarmError } from '@skep/kernel';
 import {
   DEFAULT_PROJECT,
   STACK_LABEL,
-  VAULT_LABEL,
   retainedSpecs,
   type Secret,
   type Service,
   type ServiceSpec,
 } from '@skep/model';
+import { VAULT_LABEL } from '@skep/model/vault';
 import {
   KIND_TITLES,
   canSee,

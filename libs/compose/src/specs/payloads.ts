@@ -1,13 +1,13 @@
 import { defined, errorMessage } from '@skep/kernel';
 import {
   STACK_LABEL,
-  VAULT_LABEL,
   payloadTemplate,
   type ConfigReference,
   type FileTarget,
   type SecretReference,
 } from '@skep/model';
 import { readSetting } from '@skep/model/settings';
+import { VAULT_LABEL } from '@skep/model/vault';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import { pathFrom } from '../files/stack-files.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { VaultSettings } from '@skep/model';
+import { VaultSettings } from '@skep/model/vault';
 
 import { endpoint } from '../schemas/endpoint.ts';
 

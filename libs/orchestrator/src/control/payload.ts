@@ -2,7 +2,6 @@ import { SwarmError, isDeepEqual } from '@skep/kernel';
 import {
   CONFIG_BYTES_MAX,
   SECRET_BYTES_MAX,
-  VAULT_LABEL,
   payloadTemplate,
   type Config,
   type ConfigSpec,
@@ -10,6 +9,7 @@ import {
   type SecretSpec,
 } from '@skep/model';
 import { readSetting } from '@skep/model/settings';
+import { VAULT_LABEL } from '@skep/model/vault';
 import { servicesReferencing, type WriteTx } from '@skep/store';
 
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';

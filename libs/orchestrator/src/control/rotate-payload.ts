@@ -1,5 +1,6 @@
 import { SwarmError, isDeepEqual } from '@skep/kernel';
-import { VAULT_LABEL, type Config, type Secret, type Service, type ServiceSpec } from '@skep/model';
+import type { Config, Secret, Service, ServiceSpec } from '@skep/model';
+import { VAULT_LABEL } from '@skep/model/vault';
 import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { ControlEnv } from './env.ts';

@@ -1,14 +1,8 @@
 // The SOPS keys of projects, and the secrets that follow a value in Vault.
 import { SwarmError, defined } from '@skep/kernel';
-import {
-  STACK_LABEL,
-  VAULT_LABEL,
-  type Secret,
-  type Service,
-  type SopsKey,
-  type VaultConnection,
-} from '@skep/model';
+import { STACK_LABEL, type Secret, type Service, type SopsKey } from '@skep/model';
 import { settingValue } from '@skep/model/settings';
+import { VAULT_LABEL, type VaultConnection } from '@skep/model/vault';
 import { projectOf, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';

@@ -1,7 +1,8 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { VaultSyncController, type VaultSyncPorts, type VaultValues } from '@skep/controlplane/vault';
 import { SwarmError, defined } from '@skep/kernel';
-import { DEFAULT_PROJECT, VAULT_LABEL, type Secret, type Service } from '@skep/model';
+import { DEFAULT_PROJECT, type Secret, type Service } from '@skep/model';
+import { VAULT_LABEL } from '@skep/model/vault';
 import { Violation } from '@skep/orchestrator/checkers';
 import { createPayload } from '@skep/orchestrator/control/payload';
 import { setVault } from '@skep/orchestrator/control/secret-sources';

@@ -1,6 +1,6 @@
 import type { BodyOf } from '@skep/contract';
 import { defined, SwarmError } from '@skep/kernel';
-import { VAULT_LABEL } from '@skep/model';
+import { VAULT_LABEL } from '@skep/model/vault';
 
 import { ago, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';

@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { VaultSettings } from '@skep/model';
+import type { VaultSettings } from '@skep/model/vault';
 
 import { useSyncedCall } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';

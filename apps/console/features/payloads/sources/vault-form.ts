@@ -1,6 +1,6 @@
 import type { BodyOf } from '@skep/contract';
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
-import type { VaultSettings } from '@skep/model';
+import type { VaultSettings } from '@skep/model/vault';
 
 import { durationIn, durationText } from '../../../ui/format/duration-field.ts';
 

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { VaultView } from '@skep/contract';
-import type { VaultSettings } from '@skep/model';
+import type { VaultSettings } from '@skep/model/vault';
 
 import { call, useSyncedCall } from '../../../api/call.ts';
 import { usePolling } from '../../../api/use-polling.ts';

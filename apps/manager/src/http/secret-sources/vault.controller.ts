@@ -5,7 +5,8 @@ import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { decryptCredentials, encryptCredentials } from '@skep/controlplane/notifications';
 import { VaultReader, VaultSession, VaultSyncController, sendJson } from '@skep/controlplane/vault';
 import { SwarmError, defined, isSwarmError, present, type RandomBytes } from '@skep/kernel';
-import { DEFAULT_PROJECT, type VaultConnection, type VaultSettings } from '@skep/model';
+import { DEFAULT_PROJECT } from '@skep/model';
+import type { VaultConnection, VaultSettings } from '@skep/model/vault';
 import { requireProject } from '@skep/orchestrator/control/projects';
 import { setVault, vaultSecrets } from '@skep/orchestrator/control/secret-sources';
 

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import type { ApiSettings, ForgeApi } from './forge-api.ts';
-import type { CommitStatus, PullRequest } from './types.ts';
+import type { CommitStatus, PullRequest } from './forge.ts';
 
 export interface Comment {
   readonly id: number;

@@ -2,8 +2,8 @@ import { SwarmError, type ErrorCode } from '@skep/kernel';
 import { z } from 'zod';
 
 import { excerptOf, type JsonRequest, type JsonResponse } from '../../transport/json-request.ts';
+import type { ForgePorts, ForgeRepository } from './forge.ts';
 import { delayMsOf, isQuotaUsed, isRateLimited, rateLimitError } from './rate-limit.ts';
-import type { ForgePorts, ForgeRepository } from './types.ts';
 
 const ErrorBody = z.object({
   message: z.unknown().optional(),

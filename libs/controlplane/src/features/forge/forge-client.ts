@@ -2,11 +2,6 @@ import { z } from 'zod';
 
 import { ACTIONS, Identified, type Dialect } from './dialect.ts';
 import { ForgeApi } from './forge-api.ts';
-import { giteaDialect } from './gitea.ts';
-import { gitHubDialect } from './github.ts';
-import { gitLabDialect } from './gitlab.ts';
-import { PagedList } from './pagination.ts';
-import { commentTextOf, hiddenMarkerOf } from './text.ts';
 import type {
   CommitStatus,
   Forge,
@@ -15,7 +10,12 @@ import type {
   ForgeRepository,
   MarkedComment,
   PullRequest,
-} from './types.ts';
+} from './forge.ts';
+import { giteaDialect } from './gitea.ts';
+import { gitHubDialect } from './github.ts';
+import { gitLabDialect } from './gitlab.ts';
+import { PagedList } from './pagination.ts';
+import { commentTextOf, hiddenMarkerOf } from './text.ts';
 
 const PULL_REQUESTS_MAX = 2000;
 const COMMENTS_MAX = 10_000;

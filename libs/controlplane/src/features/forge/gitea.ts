@@ -2,9 +2,9 @@ import { z } from 'zod';
 
 import { ACTIONS, Identified, readAccountId, type Dialect } from './dialect.ts';
 import type { ForgeApi } from './forge-api.ts';
+import type { PullRequest } from './forge.ts';
 import { GitHubComment, GitHubPull, pullRequestOf } from './github.ts';
 import { truncate } from './text.ts';
-import type { PullRequest } from './types.ts';
 
 const GiteaPull: z.ZodType<PullRequest> = GitHubPull.extend({
   head: GitHubPull.shape.head.extend({ label: z.string().nullish() }),

@@ -2,8 +2,8 @@ import { z } from 'zod';
 
 import { ACTIONS, Identified, Sha, isSameRepository, type Comment, type Dialect } from './dialect.ts';
 import type { ForgeApi } from './forge-api.ts';
+import type { PullRequest } from './forge.ts';
 import { truncate } from './text.ts';
-import type { PullRequest } from './types.ts';
 
 const Branch = z.object({
   ref: z.string(),

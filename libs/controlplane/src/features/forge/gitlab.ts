@@ -10,8 +10,8 @@ import {
   type Dialect,
 } from './dialect.ts';
 import type { ForgeApi } from './forge-api.ts';
+import type { PullRequest } from './forge.ts';
 import { truncate, urlWithin } from './text.ts';
-import type { PullRequest } from './types.ts';
 
 const FIELD_LENGTH_MAX = 255;
 const DEVELOPER_LEVEL = 30;

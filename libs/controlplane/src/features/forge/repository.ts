@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-import type { ForgeKind, ForgeRepository } from './types.ts';
+import type { ForgeKind, ForgeRepository } from './forge.ts';
 
 const API_PATHS: Readonly<Record<ForgeKind, string>> = {
   github: '/api/v3',

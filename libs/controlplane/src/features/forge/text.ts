@@ -1,4 +1,4 @@
-import type { MarkedComment } from './types.ts';
+import type { MarkedComment } from './forge.ts';
 
 /** GitHub has the lowest limit, 65,536 characters. */
 const COMMENT_LENGTH_MAX = 65_000;

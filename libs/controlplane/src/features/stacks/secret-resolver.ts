@@ -8,7 +8,8 @@ import {
 } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError, unwrap } from '@skep/kernel';
-import { VAULT_LABEL, type Secret } from '@skep/model';
+import type { Secret } from '@skep/model';
+import { VAULT_LABEL } from '@skep/model/vault';
 import { assertManagersSupport } from '@skep/orchestrator';
 import { projectOf } from '@skep/store';
 

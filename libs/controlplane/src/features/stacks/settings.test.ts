@@ -7,7 +7,20 @@ import { specChange } from '@skep/orchestrator';
 
 import { StackCluster } from './testing/stack-cluster.ts';
 
-const SAMPLES = ['/srv', 'a.test', '2', '5m', '1/s', '<p>', '10.0.0.1', 'https://a.test', 'UTC', 'red', '1g'];
+const SAMPLES = [
+  '/srv',
+  'a.test',
+  '2',
+  '5m',
+  '30s',
+  '1/s',
+  '<p>',
+  '10.0.0.1',
+  'https://a.test',
+  'UTC',
+  'red',
+  '1g',
+];
 
 const specOf = (labels: Labels): ServiceSpec => ({
   name: 'web',

@@ -1,5 +1,6 @@
 import { defined } from '@skep/kernel';
-import { VAULT_LABEL, type ConfigSpec } from '@skep/model';
+import type { ConfigSpec } from '@skep/model';
+import { VAULT_LABEL } from '@skep/model/vault';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import { objectsOfStack, type StackPayload } from '@skep/orchestrator/control/stacks/stack';
 import type { WriteTx } from '@skep/store';

@@ -1,5 +1,5 @@
 import { SwarmError, type Clock } from '@skep/kernel';
-import type { VaultSettings } from '@skep/model';
+import type { VaultSettings } from '@skep/model/vault';
 import { z } from 'zod';
 
 import { excerptOf, type JsonResponse, type SendJson } from '../../transport/json-request.ts';

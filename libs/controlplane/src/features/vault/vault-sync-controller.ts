@@ -1,5 +1,6 @@
 import { SwarmError, errorMessage, isDeepEqual, isSwarmError } from '@skep/kernel';
-import { DEFAULT_VAULT_INTERVAL_MS, type Secret, type Service, type VaultCheck } from '@skep/model';
+import type { Secret, Service } from '@skep/model';
+import { DEFAULT_VAULT_INTERVAL_MS, type VaultCheck } from '@skep/model/vault';
 import { findProject } from '@skep/orchestrator/control/projects';
 import {
   dueFollowers,
