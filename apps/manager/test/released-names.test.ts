@@ -64,13 +64,15 @@ describe.each(['leader', 'follower'] as const)('through the %s', (name) => {
 
   test('rejects different edits of both names, and changes nothing', async () => {
     await put(STANDARD);
-    const before = cluster.logIndex;
+    // The log index is no measure here, because the first channel makes the notifier write its own state.
+    const channels = () => cluster.store.view().cluster()?.notificationChannels;
+    const before = channels();
     const response = await put({ ...STANDARD, least: 'info', minSeverity: 'warning' });
     expect(response).toMatchObject({
       status: 400,
       json: { errors: [{ path: 'minSeverity', code: 'conflict' }] },
     });
-    expect(cluster.logIndex).toBe(before);
+    expect(channels()).toEqual(before);
   });
 
   test.each([
