@@ -62,10 +62,12 @@ const NOT_AUDITED = [
   'hosts.prune',
   'leadership.transfer',
   'plan.create',
+  'previews.sync',
   'session.extend',
   'ssoSignIn.start',
   'stackGit.poll',
   'upgradePackage.upload',
+  'vault.sync',
 ];
 
 test('a rejected request is audited under the same action as a successful one', () => {

@@ -111,6 +111,7 @@ const ACTIONS: Partial<Record<Operation, string>> = {
   createPasswordLink: 'user.update',
   endUserSessions: 'session.remove',
   pauseRollout: 'service.pause',
+  promoteRollout: 'service.promote',
   resumeRollout: 'service.resume',
   statTaskPath: 'task.read',
   downloadTaskArchive: 'task.read',

@@ -137,7 +137,7 @@ export class PreviewsController {
     @Input() { params, body: { commit } }: RequestOf<'approvePreview'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'approvePreview'>> {
-    return this.#change('approve', params, caller, (tx, target) => {
+    return this.#change('preview.approve', params, caller, (tx, target) => {
       if (grantsOf(tx, caller.principal).stack !== undefined) {
         throw new SwarmError(
           'permission_denied',
@@ -153,7 +153,7 @@ export class PreviewsController {
     @Input() { params }: RequestOf<'redeployPreview'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'redeployPreview'>> {
-    return this.#change('redeploy', params, caller, redeployPreview);
+    return this.#change('preview.redeploy', params, caller, redeployPreview);
   }
 
   @Handles('removePreview')
@@ -161,11 +161,11 @@ export class PreviewsController {
     @Input() { params }: RequestOf<'removePreview'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'removePreview'>> {
-    return this.#change('remove', params, caller, removePreview);
+    return this.#change('preview.remove', params, caller, removePreview);
   }
 
   async #change(
-    verb: 'approve' | 'redeploy' | 'remove',
+    action: string,
     { stack, preview }: RequestOf<'removePreview'>['params'],
     caller: Caller,
     change: (tx: WriteTx, target: PreviewTarget) => Preview,
@@ -174,7 +174,7 @@ export class PreviewsController {
     const { value, rev } = await this.writer.write<Preview>(
       caller,
       {
-        action: `preview.${verb}`,
+        action,
         target: { kind: 'stack', name: source },
         detail: ({ id, head }) => `${id}, commit ${head.commit}`,
       },
