@@ -48,7 +48,7 @@ class Bench {
     const { server, inbound, webhooks } = this.#gitea;
     await server.commitFiles(this.#user, this.#repo, 'main', filesOf((await this.#lab.status()).sampleImage));
     const body = { address: `${inbound.url}/${this.#repo}.git`, build: {} };
-    // The response says that the deploy follows the build.
+    // The request fails with 503, and the deploy follows the build.
     await this.#call('PUT', 'git', body).catch(() => undefined);
     const isDeployed = (): Promise<boolean> => this.#call('GET', 'git').then(Boolean, () => false);
     await waitUntil('the stack is deployed', isDeployed, { timeoutMs: 60_000, everyMs: 500 });

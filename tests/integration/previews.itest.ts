@@ -177,7 +177,7 @@ test('a preview sleeps, and the next request wakes it', async () => {
   expect(await preview(1)).toBe('v3 pink none of-previews 200');
 });
 
-test('a commit that asks for host access, or does not build, fails and leaves the last one running', async () => {
+test('a commit that requests host access, or does not build, fails and leaves the last one running', async () => {
   const mounted = await gitea.server.commitFiles(ada, repo, 'search', {
     'compose.yaml': compose("volumes: ['/etc:/host']"),
   });

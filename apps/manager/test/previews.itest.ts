@@ -155,7 +155,7 @@ test.each<[string, object, RegExp]>([
   ['a device', web({ devices: ['/dev/kvm'] }), /no host access/],
   ['a file outside the repository', web({ env_file: '/etc/os-release' }), /os-release/],
 ])(
-  'a commit that asks for %s fails, although an administrator set up the previews',
+  'a commit that requests %s fails, although an administrator set up the previews',
   async (_, compose, error) => {
     const { spec } = fixture.service(`${NAME}_web`);
     expect(await push(compose)).toMatchObject({

@@ -21,7 +21,7 @@ export const Principal = z.strictObject({
   peer: UnixPeer.optional(),
   locale: z.string().optional(),
   sessionExpiresAtMs: z.int().optional(),
-  /** It acts on input from strangers, so it is at most a deployer of its project. No request has this field. */
+  /** It acts on untrusted input, so it is at most a deployer of its project. No request has this field. */
   isConfined: z.literal(true).optional(),
   from: z.string(),
   via: Actor.shape.via,

@@ -135,7 +135,7 @@ class PreviewsExtension implements WorldExtension {
     });
   }
 
-  /** A restored preview waits for a volume that was deleted after the backup. The manual tells users to remove it. */
+  /** A restored preview waits for a volume that was deleted after the backup. Users must remove it. */
   #removePreviewsWithoutData(tx: WriteTx): void {
     const absent = tx.list('volume').filter(({ observed }) => observed?.missing === 'absent');
     for (const { id } of tx.list('preview')) {

@@ -10,7 +10,7 @@ const shorten = (text: string): string =>
     .slice(0, TEXT_LENGTH_MAX)
     .toWellFormed();
 
-/** `*` matches any text. The search is linear, because strangers choose the names of branches. */
+/** `*` matches any text. The search is linear, because the names of branches are untrusted. */
 function matchesPattern(pattern: string, branch: string): boolean {
   const [first = '', ...parts] = pattern.split('*');
   const last = parts.pop();

@@ -77,7 +77,7 @@ test('only a complete list without the request removes its preview', () => {
   expect(settle([])).toEqual({ [ONE]: 'removing' });
 });
 
-test('a place becomes free only when the data of its preview is gone', () => {
+test('a preview counts toward the maximum until its data is deleted', () => {
   configure({ maxCount: 1 });
   settle([request(1)]);
   expect(settle([request(2)])).toEqual({ [ONE]: 'removing', 'previews--shop-pr-2': 'queued' });

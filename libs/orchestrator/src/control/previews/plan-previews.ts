@@ -70,7 +70,7 @@ function followHead(
   if (head.commit === preview.head.commit) {
     return isDeepEqual(head, preview.head) ? undefined : { head };
   }
-  // The pushes of a stranger must not prolong a preview.
+  // Pushes to a fork must not prolong a preview.
   return head.pullRequest?.isFork === true && removal === undefined
     ? { head }
     : { head, activeAtMs: nowMs, removal: undefined, approval: undefined };

@@ -93,7 +93,7 @@ function resolveStable(tx: ReadTx, { source, preview: ref }: PreviewTarget): Pre
   if (removal !== undefined && (removal.isDone !== true || removal.cause === 'closed')) {
     throw new SwarmError(
       'failed_precondition',
-      `preview ${preview.id} is being removed; try again when it is gone`,
+      `preview ${preview.id} is being removed; try again when the removal is complete`,
     );
   }
   return preview;
@@ -134,7 +134,7 @@ export function removePreview(tx: WriteTx, { source, preview: ref }: PreviewTarg
     : preview;
 }
 
-/** Records that the stack, the volumes and the images of a preview are gone. */
+/** Records that the stack, the volumes and the images of a preview are deleted. */
 export function completeRemoval(tx: WriteTx, id: string): void {
   const { removal } = tx.get('preview', id) ?? {};
   if (removal !== undefined) {
