@@ -4,6 +4,7 @@ import type { ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';
+import { stackSubject } from '../subjects.ts';
 import { MINUTE_MS } from '../time.ts';
 
 /** A failed preview is the concern of its author, who gets a commit status. */
@@ -37,7 +38,7 @@ export function checkPreviews({ tx, previewHealthOf, nowMs }: ClusterState): Che
   const sources = [...new Set([...enabled, ...bySource.keys()])];
   const unsettled: string[] = [];
   const findings = sources.flatMap((name) => {
-    const subject = { kind: 'stack', id: tx.byName('stack', name)?.id ?? name, name, stack: name } as const;
+    const subject = stackSubject(name);
     const { error, checkedAtMs } = previewHealthOf?.(name) ?? {};
     if (enabled.includes(name) && (error ?? checkedAtMs) === undefined) {
       unsettled.push(`stack:${subject.id}:preview.serverFailing`);
