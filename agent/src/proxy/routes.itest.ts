@@ -330,6 +330,7 @@ describe.each([
       requestsTotal: 1,
       clientErrorsTotal: 0,
       serverErrorsTotal: 0,
+      openRequests: 0,
       port: tlsPort,
       connectErrorsTotal: 0,
       latencyMs: expect.any(Number),
