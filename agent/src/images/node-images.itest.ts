@@ -48,7 +48,7 @@ function fetchTo(
 beforeAll(async () => {
   certificates = new ClusterCertificates();
   builder = await openHost('builder');
-  image = await builder.load('app:latest', [2 * MIB, 3 * MIB, 1 * MIB]);
+  image = await builder.load('app:latest', [2 * MIB, 3 * MIB, 2 * MIB]);
 });
 
 afterAll(async () => {
@@ -69,6 +69,7 @@ test('pulls an image from a peer with its digests and the requested name', async
 });
 
 test('pulls from several peers in parallel and resumes a broken transfer from another one', async () => {
+  // Each layer is larger, so the transfer breaks whichever layer this peer is asked for.
   const broken = await builder.openProxy(1.5 * MIB);
   const healthy = await second.openProxy(Number.POSITIVE_INFINITY);
   const third = await openHost('third');
@@ -82,7 +83,7 @@ test('pulls from several peers in parallel and resumes a broken transfer from an
   expect(failed).toEqual(['builder']);
   expect(broken.bytes).toBeGreaterThan(1.5 * MIB);
   // The bytes received from the first node were not requested again.
-  expect(healthy.bytes).toBeLessThan(5.5 * MIB);
+  expect(healthy.bytes).toBeLessThan(6.5 * MIB);
   expect(third.store.find(pinned)?.id).toBe(image.id);
   expect(third.exchange.list()).toMatchObject([{ names: [], digests: [] }]);
 });
