@@ -111,7 +111,7 @@ export class AnytimeHealthyTaskStays {
 
   #judge(tx: ReadTx, tracked: TrackedTask): Violation | 'justified' {
     const { task, container } = tracked;
-    if (!isHealthy(container) || this.#requested.covers(tx, task) || this.#rollouts.covers(task)) {
+    if (!isHealthy(container) || this.#requested.covers(tx, task) || this.#rollouts.covers(tx, task)) {
       return 'justified';
     }
     // The stop of its target is judged instead.

@@ -1,6 +1,7 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
   AT_MOST_ONCE_LABEL,
+  isLostTask,
   isUpdatePaused,
   slotOrNodeOf,
   type Service,
@@ -9,7 +10,7 @@ import {
 } from '@skep/model';
 import { isReadyTask } from '@skep/model/readiness-check';
 import { activeStageOf, liveTasksOf, taskRoleOf } from '@skep/model/staged-update';
-import type { WriteTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { SimContainer } from '../swarm/sim-engine.ts';
 
@@ -74,10 +75,11 @@ export class RolloutStops {
     return isInSameSet(this.#viewOf(stopped)?.service, stopped, other);
   }
 
-  covers(stopped: Task): boolean {
+  /** Call it with the state in which the stop is committed. */
+  covers(tx: ReadTx, stopped: Task): boolean {
     const view = this.#viewOf(stopped);
     if (view !== undefined && taskRoleOf(view.service, stopped) === 'spare') {
-      return isSpareUnneeded(stopped, view);
+      return isSpareUnneeded(tx, stopped, view);
     }
     if (view === undefined || !this.isOutdated(stopped)) {
       return false;
@@ -111,13 +113,15 @@ export class RolloutStops {
 }
 
 /** A spare task stays during the keep period, and while no live task serves. */
-function isSpareUnneeded(stopped: Task, { service, tasks }: ServiceView): boolean {
+function isSpareUnneeded(tx: ReadTx, stopped: Task, { service, tasks }: ServiceView): boolean {
   const { specVersion, keepUntilMs = 0 } = service.stagedUpdate ?? {};
   const isKept = specVersion === service.specVersion && stopped.updatedAtMs < keepUntilMs;
   const before = tasks.find(({ id }) => id === stopped.id);
   // A task that was lost before it became a spare one has been replaced.
   const isServing = before?.status.state === 'running' && before.desiredState === 'running';
-  return !isServing || (!isKept && liveTasksOf(service, tasks).some(isReadyTask));
+  // The same pass can adopt a lost task.
+  const adopted = tasks.filter(isLostTask).flatMap(({ id }) => tx.get('task', id) ?? []);
+  return !isServing || (!isKept && liveTasksOf(service, [...tasks, ...adopted]).some(isReadyTask));
 }
 
 const isOfCurrentSpec = (task: Task, { spec }: Service): boolean =>
