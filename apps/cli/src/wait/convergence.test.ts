@@ -197,6 +197,20 @@ describe('convergence', () => {
     });
   });
 
+  test.each(['shutdown', 'orphaned'] as const)(
+    'waits for a task that has inherited a crash loop from one that ended as %s',
+    (state) => {
+      const loop = { count: 5, sinceMs: NOW - 900_000, lastMs: NOW - 200_000, exitCode: 137 };
+      const moved = aTask(state, { loop, desiredState: 'shutdown' });
+      const next = { id: 't2', createdAtMs: 1, loop };
+      expect(evaluate(aService(), [moved, aTask('starting', next)]).state).toBe('waiting');
+
+      const exited = aTask('failed', { ...next, ...ended(1) });
+      const retry = aTask('ready', { id: 't3', createdAtMs: 2, loop: { ...loop, count: 6, lastMs: NOW } });
+      expect(evaluate(aService(), [moved, exited, retry]).state).toBe('failed');
+    },
+  );
+
   test('of a job is reached when all its tasks have completed', () => {
     const mode = { type: 'replicated-job' as const, maxConcurrent: 1, totalCompletions: 3 };
     const job = (completed: number): ServiceView =>

@@ -4,6 +4,8 @@ import type { ErrorCode } from '@skep/kernel';
 import {
   CRASH_LOOP_COUNT_FAILED,
   effectiveRestartPolicy,
+  hasExited,
+  isTerminalState,
   isUpdating,
   isRunSkipped,
   type Task,
@@ -81,7 +83,8 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
   if (view.stopped !== undefined) {
     return fail('failed_precondition', formatStopped(view));
   }
-  const [looping] = findCrashLoops(tasks, nowMs);
+  const loops = findCrashLoops(tasks, nowMs);
+  const [looping] = loops;
   const task = looping?.task ?? findStalledTask(tasks);
   const cause = findUpdateFailure(tasks, target.specVersion) ?? task;
   const changed = evaluateUpdate(target, snapshot);
@@ -97,7 +100,7 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
   if (isRunSkipped(view) || isDone(snapshot)) {
     return { state: 'converged', text, hasCrashed: looping !== undefined };
   }
-  const failure = finalFailure(snapshot, looping);
+  const failure = finalFailure(snapshot, loops);
   return failure === undefined
     ? waiting(text, task)
     : fail('failed_precondition', failure.reason, failure.task);
@@ -121,7 +124,7 @@ function withoutSpares(snapshot: ServiceSnapshot): ServiceSnapshot {
 /** Returns a slot for which waiting longer is pointless. */
 function finalFailure(
   { view, tasks, reader }: ServiceSnapshot,
-  looping: SlotLoop | undefined,
+  loops: readonly SlotLoop[],
 ): { readonly task: Task; readonly reason: string } | undefined {
   if (view.updateStatus?.state === 'updating') {
     return undefined;
@@ -133,6 +136,8 @@ function finalFailure(
     const cause = view.why?.headline ?? describeTask(task);
     return { task, reason: task.status.reason?.code === 'run.maxattempts' ? cause : `${headline} ${cause}` };
   }
+  // After a drain, a move or the loss of a node, the next task inherits the count but has not had its attempt yet.
+  const looping = loops.find(({ task: last }) => hasExited(last) || !isTerminalState(last.status.state));
   if (looping === undefined || looping.loop.count < CRASH_LOOP_COUNT_FAILED) {
     return undefined;
   }
