@@ -22,8 +22,6 @@ import {
   type RetainedLogsResult,
   type ServerCertificate,
   type StreamChannel,
-  type StreamInput,
-  type StreamItem,
   type StreamRequest,
   type UpdateContext,
   type UpdateResult,
@@ -52,6 +50,7 @@ import { filterRetainedTasks, type RetainedLogsFilter } from '@skep/wire';
 import { MANAGER_REPORT_PATH } from '../src/health/manager-reports.ts';
 import { historyCipherOf } from '../src/history/encryption-policy.ts';
 import type { HistoryCipher } from '../src/history/history-cipher.ts';
+import { FakeStream } from './fake-stream.ts';
 
 const newId = (): string => newObjectId((count) => randomBytes(count));
 
@@ -421,74 +420,6 @@ export class FakeManager implements ControlPlane {
 function revive(_key: string, value: unknown): unknown {
   const buffer = value as { type?: string; data?: number[] } | null;
   return buffer?.type === 'Buffer' && Array.isArray(buffer.data) ? Buffer.from(buffer.data) : value;
-}
-
-/** Stream whose agent side the test controls. */
-export class FakeStream implements StreamChannel {
-  readonly sent: StreamInput[] = [];
-  isClosed = false;
-  isPaused = false;
-  #onItem: ((item: StreamItem) => void) | undefined;
-  #onClose: ((error?: SwarmError) => void) | undefined;
-  #buffered: StreamItem[] = [];
-  #ended: { error?: SwarmError } | undefined;
-
-  emit(item: StreamItem): void {
-    if (this.#onItem === undefined || this.isPaused) {
-      this.#buffered.push(item);
-    } else {
-      this.#onItem(item);
-    }
-  }
-
-  end(error?: SwarmError): void {
-    this.#ended = error === undefined ? {} : { error };
-    this.#flush();
-  }
-
-  onItem(callback: (item: StreamItem) => void): void {
-    this.#onItem = callback;
-    this.#flush();
-  }
-
-  onClose(callback: (error?: SwarmError) => void): void {
-    this.#onClose = callback;
-  }
-
-  send(input: StreamInput): boolean {
-    this.sent.push(input);
-    return true;
-  }
-
-  onDrain(): void {
-    // `send` never signals backpressure.
-  }
-
-  pause(): void {
-    this.isPaused = true;
-  }
-
-  resume(): void {
-    this.isPaused = false;
-    this.#flush();
-  }
-
-  close(): void {
-    this.isClosed = true;
-  }
-
-  #flush(): void {
-    if (this.#onItem === undefined || this.isPaused) {
-      return;
-    }
-    const buffered = this.#buffered;
-    this.#buffered = [];
-    buffered.forEach(this.#onItem);
-    if (this.#ended !== undefined) {
-      this.#onClose?.(this.#ended.error);
-      this.#onClose = undefined;
-    }
-  }
 }
 
 function searchRetainedLogs(

@@ -7,7 +7,8 @@ import type { StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL } from '@skep/model';
 
-import { FakeCluster, FakeStream } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { FakeStream } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;

@@ -6,7 +6,8 @@ import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL, SESSION_LEVEL_LABEL } from '@skep/model';
 import type { HostRequest } from '@skep/wire';
 
-import { FakeCluster, FakeStream } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { FakeStream } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 type RegistryRequest = Extract<HostRequest, { ask: 'resolveImage' | 'imageTags' }>;

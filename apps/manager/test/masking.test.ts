@@ -5,7 +5,8 @@ import { ENDPOINTS, MASKED_VALUE, STREAM_TOPICS, withStandardNames, type Endpoin
 import { SESSION_LEVEL_LABEL, type Service, type TaskStatus } from '@skep/model';
 
 import { HistoryReader } from '../src/history/history-reader.ts';
-import { FakeCluster, FakeStream } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { FakeStream } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 const MARKER = 'PLANTED';

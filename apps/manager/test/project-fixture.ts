@@ -1,7 +1,8 @@
 import type { StreamRequest } from '@skep/controlplane';
 import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Service } from '@skep/model';
 
-import { FakeCluster, FakeStream } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { FakeStream } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 const PASSWORD = 'correct horse battery';

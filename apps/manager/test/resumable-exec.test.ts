@@ -5,7 +5,8 @@ import type { StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL } from '@skep/model';
 
-import { FakeCluster, FakeStream } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { FakeStream } from './fake-stream.ts';
 import { TestApiServer, type TestSocket } from './test-api-server.ts';
 
 const POSITION = { id: 's1', from: 0, to: 0, typed: 0 };

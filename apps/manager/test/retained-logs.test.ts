@@ -2,7 +2,8 @@ import type { RetainedLogsResult } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
-import { FakeCluster, FakeStream } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { FakeStream } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;

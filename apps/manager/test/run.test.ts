@@ -3,7 +3,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { StreamRequest } from '@skep/controlplane';
 
-import { FakeCluster, FakeStream } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { FakeStream } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 const PATH = '/services/web/run';

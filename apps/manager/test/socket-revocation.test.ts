@@ -4,7 +4,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { SOCKET_CLOSE } from '@skep/contract';
 
 import { SOCKETS_MAX, SOCKETS_PER_USER_MAX, socketLimitReason } from '../src/ws/open-sockets.ts';
-import { FakeCluster, FakeStream } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { FakeStream } from './fake-stream.ts';
 import { TestApiServer, type TestSocket } from './test-api-server.ts';
 
 const PASSWORD = 'correct horse battery';

@@ -7,7 +7,8 @@ import { SwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
 import { REORDER_MS } from '../src/ws/log-merger.ts';
-import { FakeCluster, FakeStream } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { FakeStream } from './fake-stream.ts';
 import { TestApiServer, type Frame, type TestSocket } from './test-api-server.ts';
 
 const HELLO = { t: 'hello', v: 1, build: 'b', locale: 'en' };

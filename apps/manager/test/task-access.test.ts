@@ -7,7 +7,8 @@ import { MASKED_VALUE } from '@skep/contract';
 import type { StreamRequest } from '@skep/controlplane';
 import { SESSION_LEVEL, SESSION_LEVEL_LABEL } from '@skep/model';
 
-import { FakeCluster, FakeStream } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { FakeStream } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 const FILE_REQUESTS = [

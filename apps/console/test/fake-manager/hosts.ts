@@ -5,7 +5,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
 import type { HostContainer, HostImage, HostRequest, HostVolume } from '@skep/wire';
 
-import { FakeStream } from '../../../manager/test/fake-cluster.ts';
+import { FakeStream } from '../../../manager/test/fake-stream.ts';
 import { FileTree } from './file-tree.ts';
 import { registryDigest, registryTags } from './registry.ts';
 import type { World } from './world.ts';

@@ -2,7 +2,7 @@ import type { StreamItem, StreamRequest } from '@skep/controlplane';
 import { Prng } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
-import { FakeStream } from '../../../manager/test/fake-cluster.ts';
+import { FakeStream } from '../../../manager/test/fake-stream.ts';
 import type { World } from './world.ts';
 
 type RetainedRequest = Extract<StreamRequest, { retained: unknown }>;

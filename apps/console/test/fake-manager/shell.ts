@@ -2,7 +2,7 @@ import type { StreamInput } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import type { OneOffOptions } from '@skep/model';
 
-import { FakeStream } from '../../../manager/test/fake-cluster.ts';
+import { FakeStream } from '../../../manager/test/fake-stream.ts';
 
 const PROMPT = '/ # ';
 
