@@ -1,5 +1,6 @@
+import { styleText } from 'node:util';
+
 import { CommanderError } from 'commander';
-import pc from 'picocolors';
 
 import { ERROR_MAPPINGS, errorMessage, isSwarmError } from '@skep/kernel';
 
@@ -29,7 +30,8 @@ export async function runCommandLine(argv: readonly string[]): Promise<number> {
         note(`  ${path}: ${sanitizeLine(message)}`);
       }
     }
-    process.stderr.write(`${pc.red('error:')} ${sanitize(errorMessage(error))}\n`);
+    const label = styleText('red', 'error:', { stream: process.stderr });
+    process.stderr.write(`${label} ${sanitize(errorMessage(error))}\n`);
     return exitCodeOf?.(error) ?? (isSwarmError(error) ? ERROR_MAPPINGS[error.code].exitCode : 1);
   }
 }

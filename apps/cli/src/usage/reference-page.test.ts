@@ -44,7 +44,7 @@ const OTHER_VARIABLES = [
     '`LC_ALL`, `LC_MESSAGES`, `LANG`',
     'Language of diagnoses and events: English or French. Help and other output are in English',
   ],
-  ['`NO_COLOR`', 'Disable coloured output'],
+  ['`NO_COLOR`, `FORCE_COLOR`', 'Disable or force coloured errors (default: coloured on a terminal)'],
 ];
 
 const CONTEXTS = `A context stores the address of a cluster, an API token and the CA certificate.

@@ -19,6 +19,7 @@ test.each([
   'XDG_CONFIG_HOME',
   'SSH_AUTH_SOCK',
   'GIT_DIR',
+  'FORCE_COLOR',
 ])('hides %s', (name) => {
   expect(isCallerVariable(name)).toBe(true);
 });

@@ -11,6 +11,8 @@ const CALLER_VARIABLES = [
   // GIT_SSL_ variables only name the CAs of the machine.
   /^GIT_(?!SSL_CA)/,
   /^(NOTIFY_SOCKET|JOURNAL_STREAM|LISTEN_(FDS|PID)|WATCHDOG_(PID|USEC))$/,
+  // It would add escape sequences to the output that tests compare.
+  /^FORCE_COLOR$/,
 ];
 
 /** Settings of the tests themselves. Start the name of a new one with SKEP_TEST_. */
