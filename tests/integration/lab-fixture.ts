@@ -26,9 +26,8 @@ export const SWARM_CLI = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', 
 /** Avoids garbage collections while the CLI loads, which saves a seventh of its CPU time. */
 const FAST_START = '--min-semi-space-size=32';
 
-/** Disables colors: the test runner forces them, and the CLI treats CI as a terminal. */
-const { FORCE_COLOR: _colours, ...environment } = process.env;
-const NO_COLOR_ENV = { ...environment, NO_COLOR: '1' };
+/** Some clients colour their output when CI is set, even in a pipe. */
+const NO_COLOR_ENV = { ...process.env, NO_COLOR: '1' };
 
 export interface LabFixtureOptions {
   readonly hosts: number;
