@@ -36,7 +36,7 @@ test('every controller has a check', () => {
 });
 
 test.each(['en', 'fr'])('the console has a name for every check in %s', (language) => {
-  const text = readFileSync(join(ROOT, `apps/console/messages/${language}.json`), 'utf8');
+  const text = readFileSync(join(ROOT, `apps/console/messages/${language}/shell.json`), 'utf8');
   const { health } = JSON.parse(text) as { health: { names: object } };
   expect(Object.keys(health.names)).toEqual(expect.arrayContaining(Object.keys(CHECKS)));
 });
