@@ -138,7 +138,7 @@ function DiagnosticLine({
           <>
             <button
               type="button"
-              className="rounded-sm font-mono text-code text-muted underline underline-offset-2 hover:text-text"
+              className="link font-mono text-code text-muted"
               onClick={() => {
                 onGo(line, column);
               }}

@@ -85,13 +85,7 @@ export function PortsCell({ service, max = 3 }: PortsCellProps) {
         const text = portText(port);
         const url = portUrl(port);
         return url !== undefined ? (
-          <a
-            key={key}
-            href={url}
-            target="_blank"
-            rel="noreferrer"
-            className="rounded-sm underline-offset-2 hover:text-accent hover:underline"
-          >
+          <a key={key} href={url} target="_blank" rel="noreferrer" className="link">
             {text}
           </a>
         ) : (

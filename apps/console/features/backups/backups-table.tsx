@@ -90,7 +90,7 @@ export function BackupsTable({ backups, blocked, job, onDeleted, onRestore }: Ba
               </p>
               <button
                 type="button"
-                className="mono min-h-6 text-left text-xs break-all text-muted underline"
+                className="mono min-h-6 text-left text-xs link break-all text-muted"
                 onClick={() => setOpenKey(keyOf(backup))}
               >
                 {backup.name}
@@ -147,7 +147,7 @@ function useColumns(onOpen: (key: string) => void): readonly Column<Backup>[] {
             type="button"
             title={backup.name}
             dir="rtl"
-            className="mono block min-h-6 w-full truncate text-left hover:underline"
+            className="mono block min-h-6 w-full truncate link text-left"
             onClick={() => onOpen(keyOf(backup))}
           >
             <bdi>{backup.name}</bdi>

@@ -68,7 +68,7 @@ export const NodeCard = memo(function NodeCard({ node, usage, view, isNamed }: N
                 prefetch={false}
                 data-head=""
                 tabIndex={isTabStop ? 0 : -1}
-                className="min-w-0 truncate rounded-sm py-0.5 font-medium hover:text-accent hover:underline"
+                className="min-w-0 truncate link py-0.5 font-medium"
               >
                 {name}
               </Link>
@@ -94,7 +94,7 @@ export const NodeCard = memo(function NodeCard({ node, usage, view, isNamed }: N
             <Link
               href={routes.node({ name, id: node.id, tab: 'tasks' })}
               prefetch={false}
-              className="px-1 leading-6 text-muted figures hover:underline"
+              className="px-1 leading-6 text-muted link figures"
             >
               {t('more', { count: hiddenCount })}
             </Link>

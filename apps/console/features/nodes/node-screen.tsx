@@ -206,7 +206,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
                 <EntityLink
                   key={kind}
                   href={routes[kind]({ q: `node:${nodeName(node)}` })}
-                  className="font-normal! underline"
+                  className="font-normal!"
                 >
                   {shell(`entries.${kind}`)}
                 </EntityLink>

@@ -55,11 +55,7 @@ export function ProblemBanner({ placements }: Pick<RecoveryBannerProps, 'placeme
       <p className="font-semibold">{t('problemCount', { count: names.length })}</p>
       <p className="flex flex-wrap gap-x-3">
         {names.slice(0, NAMES_MAX).map((name) => (
-          <EntityLink
-            key={name}
-            href={routes.volume({ name })}
-            className="py-0.5 font-normal! break-all underline"
-          >
+          <EntityLink key={name} href={routes.volume({ name })} className="py-0.5 font-normal! break-all">
             {name}
           </EntityLink>
         ))}

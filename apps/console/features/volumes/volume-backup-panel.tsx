@@ -73,7 +73,7 @@ export function VolumeBackupPanel({ copy, onBackedUp }: VolumeBackupPanelProps) 
 function BackupStatus({ backup }: { readonly backup: VolumeBackup }) {
   const t = useTranslations('volumes');
   const toBackups = (
-    <EntityLink href={routes.backups()} className="font-normal! underline">
+    <EntityLink href={routes.backups()} className="font-normal!">
       {t('toBackups')}
     </EntityLink>
   );

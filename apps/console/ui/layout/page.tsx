@@ -48,11 +48,7 @@ export function Page(props: PageProps) {
             {crumbs.map((crumb, at) => (
               <span key={crumb.href} className="inline-flex items-center gap-1">
                 {at === 0 ? null : <ChevronRight size={12} aria-hidden="true" />}
-                <Link
-                  href={crumb.href}
-                  prefetch={false}
-                  className="rounded-sm py-1 hover:text-text hover:underline"
-                >
+                <Link href={crumb.href} prefetch={false} className="link py-1">
                   {crumb.label}
                 </Link>
               </span>
@@ -146,14 +142,7 @@ export function EntityLink({
   readonly className?: string;
 }) {
   return (
-    <Link
-      href={href}
-      prefetch={false}
-      className={clsx(
-        'rounded-sm font-medium underline-offset-2 hover:text-accent hover:underline',
-        className,
-      )}
-    >
+    <Link href={href} prefetch={false} className={clsx('link font-medium', className)}>
       {children}
     </Link>
   );

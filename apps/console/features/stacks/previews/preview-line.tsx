@@ -50,12 +50,7 @@ function WebLink({ url, children }: { readonly url: string | undefined; readonly
   return href === undefined ? (
     <span>{children}</span>
   ) : (
-    <a
-      href={href}
-      target="_blank"
-      rel="noreferrer"
-      className="inline-flex min-h-6 items-center gap-1 rounded-sm text-accent underline-offset-2 hover:underline"
-    >
+    <a href={href} target="_blank" rel="noreferrer" className="inline-flex min-h-6 items-center gap-1 link">
       {children}
       <ExternalLink size={12} aria-hidden="true" className="shrink-0" />
       <span className="sr-only">{d('newTab')}</span>
@@ -119,7 +114,7 @@ function Details({ item, settings }: Pick<PreviewProps, 'item' | 'settings'>) {
         <p className="flex flex-wrap items-center gap-x-3 text-xs text-muted">
           {url === undefined ? null : <WebLink url={url}>{url.replace(/^https:\/\//, '')}</WebLink>}
           {isMember ? (
-            <EntityLink href={routes.stack({ name })} className="leading-6 underline">
+            <EntityLink href={routes.stack({ name })} className="leading-6">
               {t('stack', { name })}
             </EntityLink>
           ) : (

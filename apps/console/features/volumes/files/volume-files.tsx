@@ -97,7 +97,7 @@ function Files({ volume }: { readonly volume: VolumeView }) {
               ) : (
                 <button
                   type="button"
-                  className="rounded-sm text-left font-normal break-all text-muted hover:text-text hover:underline"
+                  className="link text-left font-normal break-all text-muted"
                   onClick={() => setPath(step.path)}
                 >
                   {at === 0 ? t('content') : step.name}
@@ -194,7 +194,7 @@ interface DirectoryProps {
 function FileName({ file, volume, path, onOpen }: DirectoryProps & { readonly file: VolumeFileView }) {
   const Icon = ICONS[file.type];
   const filePath = joinPath(path, file.name);
-  const link = 'min-w-0 truncate rounded-sm text-left font-medium hover:text-accent hover:underline';
+  const link = 'min-w-0 truncate link text-left font-medium';
   return (
     <span className="flex min-w-0 items-center gap-2">
       <Icon size={14} strokeWidth={1.75} aria-hidden="true" className="shrink-0 text-muted" />

@@ -81,7 +81,7 @@ export function ReplicationPanel(props: ReplicationPanelProps) {
       {isReplicated ? (
         <p className="text-muted">
           {t('notBackup')}{' '}
-          <EntityLink href={routes.backups()} className="font-normal! underline">
+          <EntityLink href={routes.backups()} className="font-normal!">
             {t('toBackups')}
           </EntityLink>
         </p>
