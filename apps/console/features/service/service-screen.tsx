@@ -11,44 +11,17 @@ import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { useConnection, useIsLoaded, useRows, useSummary } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { LazyBoundary, lazyNamed, usePreload } from '../../ui/browser/lazy.tsx';
+import { usePreload } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
-import { Page, PageFill, Tabs } from '../../ui/layout/page.tsx';
-import { Loading } from '../../ui/layout/states.tsx';
+import { Page, Tabs } from '../../ui/layout/page.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { ServiceActions, useServiceDialog } from '../services/service-actions.tsx';
 import { useServiceShell } from '../services/service-shell.ts';
 import { HeaderActions } from './header-actions.tsx';
 import { OVERVIEW_PANELS, ServiceOverview } from './overview/service-overview.tsx';
-
-const LogViewer = lazyNamed(async () => (await import('../../components/logs/log-viewer.tsx')).LogViewer);
-const ServiceConfig = lazyNamed(async () => (await import('./service-config.tsx')).ServiceConfig);
-const EventsTab = lazyNamed(async () => (await import('../history/events-tab.tsx')).EventsTab);
-const TasksTab = lazyNamed(async () => (await import('../../components/tasks/tasks-table.tsx')).TasksTab);
-const ServiceVersions = lazyNamed(async () => (await import('./service-versions.tsx')).ServiceVersions);
-const ServiceDeployments = lazyNamed(
-  async () => (await import('./service-deployments.tsx')).ServiceDeployments,
-);
-const ServiceYaml = lazyNamed(async () => (await import('./service-yaml.tsx')).ServiceYaml);
-const ServiceMetrics = lazyNamed(async () => (await import('./service-metrics.tsx')).ServiceMetrics);
-
-const TABS = [
-  'overview',
-  'tasks',
-  'logs',
-  'metrics',
-  'revisions',
-  'config',
-  'yaml',
-  'events',
-  'deployments',
-] as const;
-type TabKey = (typeof TABS)[number];
-
-/** Task events carry their service's name. A stack or node can have the same name, so filter by kind. */
-const EVENT_KINDS = ['service', 'task'];
+import { ServiceTabBody, useServiceTabs } from './service-tabs.tsx';
 
 export function ServiceScreen() {
   usePreload(OVERVIEW_PANELS);
@@ -63,9 +36,6 @@ function ServiceLookup() {
   const t = useTranslations('service');
   const search = useSearchParams();
   const name = search.get('name') ?? '';
-  // Releases up to 0.2.0 link to the revisions as `versions`.
-  const requested = search.get('tab') === 'versions' ? 'revisions' : search.get('tab');
-  const tab = TABS.find((key) => key === requested) ?? 'overview';
   const isLoaded = useIsLoaded();
   const found = useRows('services').find(({ id, spec }) => spec.name === name || id === name);
   const service = useLastKnown(found, name);
@@ -84,17 +54,16 @@ function ServiceLookup() {
       />
     );
   }
-  return <ServicePage service={service} summary={summary} tab={tab} isGone={found === undefined} />;
+  return <ServicePage service={service} summary={summary} isGone={found === undefined} />;
 }
 
 interface ServicePageProps {
   readonly service: ServiceRow;
   readonly summary: ServiceSummary;
-  readonly tab: TabKey;
   readonly isGone: boolean;
 }
 
-function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
+function ServicePage({ service, summary, isGone }: ServicePageProps) {
   const t = useTranslations('service');
   const s = useTranslations('services');
   const { name } = service.spec;
@@ -103,11 +72,7 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
   const router = useRouter();
   const { freshness } = useConnection();
   const domains = useDomainsOf(isGone ? [] : [service]);
-  const tabs = TABS.map((key) => ({
-    key,
-    label: t(`tabs.${key}`),
-    href: routes.service({ name, tab: key === 'overview' ? '' : key }),
-  }));
+  const { tab, tabs } = useServiceTabs(service);
   useShortcuts({
     s: () => openDialog('scale', service),
     '+': () => openDialog('scale', service),
@@ -142,8 +107,11 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
       <div
         className={clsx('flex min-h-0 flex-1 flex-col', (isGone || freshness === 'offline') && 'opacity-70')}
       >
-        <LazyBoundary fallback={<Loading />}>
-          {tab === 'overview' ? (
+        <ServiceTabBody
+          tab={tab}
+          service={service}
+          summary={summary}
+          overview={
             <ServiceOverview
               key={service.id}
               service={service}
@@ -151,26 +119,8 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
               domains={domains}
               isRemoved={isGone}
             />
-          ) : null}
-          {tab === 'tasks' ? <TasksTab by="service" id={service.id} label={t('tabs.tasks')} /> : null}
-          {tab === 'logs' ? (
-            <PageFill>
-              <LogViewer
-                select={{ services: [service.id], previous: true }}
-                name={name}
-                endedHref={routes.endedTasks({ service: name })}
-              />
-            </PageFill>
-          ) : null}
-          {tab === 'metrics' ? <ServiceMetrics service={service} summary={summary} /> : null}
-          {tab === 'revisions' ? <ServiceVersions key={service.id} service={service} /> : null}
-          {tab === 'deployments' ? <ServiceDeployments key={service.id} service={service} /> : null}
-          {tab === 'config' ? <ServiceConfig service={service} /> : null}
-          {tab === 'yaml' ? <ServiceYaml key={service.id} service={service} /> : null}
-          {tab === 'events' ? (
-            <EventsTab of={{ target: name, kind: EVENT_KINDS }} empty={t('noEvents')} />
-          ) : null}
-        </LazyBoundary>
+          }
+        />
       </div>
     </Page>
   );

@@ -24,20 +24,14 @@ import { DriftBadge } from './drift-badge.tsx';
 import { MoveButton } from './move/move-button.tsx';
 import { useStackMove, type StackMove } from './move/use-stack-move.ts';
 import { StackStopButton } from './stack-stop-button.tsx';
+import { StackBackups, StackTabBody, useStackTabs } from './stack-tabs.tsx';
 import { useStacks, type StackSummary } from './stacks-screen.tsx';
 import { useStackDrift } from './use-stack-drift.ts';
 
 const MoveStatus = lazyNamed(async () => (await import('./move/move-status.tsx')).MoveStatus);
-const StackBackups = lazyNamed(async () => (await import('../backups/stack-backups.tsx')).StackBackups);
-const StackDeployments = lazyNamed(async () => (await import('./stack-deployments.tsx')).StackDeployments);
-const StackGit = lazyNamed(async () => (await import('./git/stack-git.tsx')).StackGit);
 const StackOverview = lazyPanel(async () => (await import('./overview/stack-overview.tsx')).StackOverview);
-const StackRevisions = lazyNamed(async () => (await import('./stack-revisions.tsx')).StackRevisions);
-const StackSource = lazyNamed(async () => (await import('./stack-source.tsx')).StackSource);
 
 const PANELS = [StackOverview];
-const TABS = ['overview', 'deployments', 'source', 'revisions', 'git', 'backups'] as const;
-type TabKey = (typeof TABS)[number];
 
 export function StackScreen() {
   const t = useTranslations('stacks');
@@ -91,13 +85,7 @@ export function StackScreen() {
       />
     );
   }
-  return (
-    <StackPage
-      summary={summary}
-      move={move}
-      tab={TABS.find((key) => key === search.get('tab')) ?? 'overview'}
-    />
-  );
+  return <StackPage summary={summary} move={move} />;
 }
 
 /** A failed move stays visible. A completed one concerns an earlier stack with this name. */
@@ -113,10 +101,9 @@ function VisibleMove({ move }: { readonly move: StackMove }) {
 interface StackPageProps {
   readonly summary: StackSummary;
   readonly move: StackMove;
-  readonly tab: TabKey;
 }
 
-function StackPage({ summary, move, tab }: StackPageProps) {
+function StackPage({ summary, move }: StackPageProps) {
   const t = useTranslations('stacks');
   const c = useTranslations('common');
   const shell = useTranslations('shell');
@@ -127,6 +114,7 @@ function StackPage({ summary, move, tab }: StackPageProps) {
   const services = summary.services.map(({ service }) => service);
   const domains = useDomainsOf(services);
   const drift = useStackDrift(summary);
+  const { tab, tabs } = useStackTabs(summary);
   const removal = useConfirmation(() => ({
     title: t('removeTitle', { name }),
     text: t('removeText', { count: summary.services.length }),
@@ -178,36 +166,16 @@ function StackPage({ summary, move, tab }: StackPageProps) {
       tabs={
         <>
           <VisibleMove move={move} />
-          <Tabs
-            label={t('tabsLabel')}
-            current={tab}
-            tabs={TABS.map((key) => ({
-              key,
-              label: t(`tabs.${key}`),
-              href: routes.stack(key === 'overview' ? { name } : { name, tab: key }),
-            }))}
-          />
+          <Tabs label={t('tabsLabel')} current={tab} tabs={tabs} />
         </>
       }
     >
-      <LazyBoundary fallback={<Loading />}>
-        {tab === 'overview' ? (
-          <StackOverview key={name} summary={summary} domains={domains} drift={drift} />
-        ) : null}
-        {tab === 'source' ? (
-          <StackSource
-            key={name}
-            name={name}
-            revision={stack?.revision}
-            services={summary.services}
-            drift={drift}
-          />
-        ) : null}
-        {tab === 'deployments' ? <StackDeployments key={name} name={name} stack={stack} /> : null}
-        {tab === 'revisions' ? <StackRevisions key={name} name={name} current={stack?.revision} /> : null}
-        {tab === 'git' ? <StackGit key={name} name={name} stack={stack} /> : null}
-        {tab === 'backups' ? <StackBackups key={name} stack={name} exists /> : null}
-      </LazyBoundary>
+      <StackTabBody
+        tab={tab}
+        summary={summary}
+        drift={drift}
+        overview={<StackOverview key={name} summary={summary} domains={domains} drift={drift} />}
+      />
       {removal.dialog}
     </Page>
   );
