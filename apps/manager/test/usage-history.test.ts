@@ -291,6 +291,47 @@ test('the latency of a route is the percentile of all responses in a step, on ev
   await expect(getHistory(leader, { route: 'other' })).rejects.toMatchObject({ code: 'not_found' });
 });
 
+test('the traffic of a service is the sum of its HTTP routes', async () => {
+  const labels = {
+    'skep.domain': 'a.test',
+    'skep.domain-slow': 'b.test',
+    'skep.domain-db': 'c.test',
+    'skep.domain-db.protocol': 'passthrough',
+  };
+  cluster.commit((tx) => {
+    const service = tx.get('service', 'web')!;
+    tx.update('service', { ...service, spec: { ...service.spec, labels } });
+  });
+  const traffic = (query: Partial<QueryOf<'getTrafficHistory'>> = {}) =>
+    follower.local().call('getTrafficHistory', { query: { service: ['web', 'web'], ...query } });
+  const serve = (load: number | undefined) => {
+    const route: UsageView['route'] = (id) => {
+      const [requests, errors, boundMs] = id === 'web' ? [90, 0, 10] : [10, 5, 1000];
+      const [requestsTotal, serverErrorsTotal] = [requests * (load ?? 0), errors * (load ?? 0)];
+      const counts = { requestsTotal, serverErrorsTotal, clientErrorsTotal: 0, connectErrorsTotal: 0 };
+      const latencyRates = EMPTY_HISTOGRAM.with(LATENCY_BOUNDS_MS.indexOf(boundMs), requestsTotal);
+      return load === undefined
+        ? undefined
+        : { atMs: 1, everyMs: 10_000, totals: counts, perSecond: counts, latencyRates };
+    };
+    cluster.first.usageView = { ...cluster.first.usageView, route };
+    return advance(4 * MINUTE);
+  };
+  expect(await traffic()).toMatchObject({ routeCount: 2, series: {} });
+  await serve(1);
+  const busy = { requestsPerSecond: near(100), serverErrorRatio: near(0.05, 3), latencyP95Ms: near(875, -2) };
+  expect((await traffic()).current).toEqual(busy);
+  await serve(0);
+  const idle = await traffic({ range: '24h' });
+  expect(idle.current).toEqual({ requestsPerSecond: 0 });
+  expect(idle.series.serverErrorRatio?.avg.at(-1)).toEqual(near(0.05, 3));
+  await serve(undefined);
+  await serve(undefined);
+  expect((await traffic()).current).toEqual({});
+  await expect(traffic({ service: ['nope'] })).rejects.toMatchObject({ code: 'not_found' });
+  await expect(traffic({ service: [] })).rejects.toMatchObject({ code: 'invalid_argument' });
+});
+
 test('a follower backfills a leader that was restarted', async () => {
   const { handler } = cluster.first;
   const before = historyOfLastHours(5);

@@ -68,6 +68,7 @@ export {
   type UsageHistoryView,
   type UsageMark,
   type UsageProposal,
+  type TrafficHistoryView,
 } from './endpoints/usage-history.ts';
 export type { UsageTrend, UsageTrendsView } from './endpoints/usage-trends.ts';
 export { CONTAINER_USE_NAMES, type NodeUsage, type ServiceUsage, type TaskUsage } from './endpoints/usage.ts';

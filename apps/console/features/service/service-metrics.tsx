@@ -2,6 +2,7 @@
 
 import type { ServiceSummary } from '@skep/reasons';
 
+import { routeLabelsOf } from '../../api/use-domains.ts';
 import { useServiceUsage } from '../../api/use-usage.ts';
 import { ContainerGauges } from '../../components/cluster/usage-gauges.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
@@ -25,7 +26,7 @@ export function ServiceMetrics({ service, summary }: ServiceMetricsProps) {
           tasks={measured?.tasksMeasured ?? summary.healthy}
         />
       )}
-      <UsageCharts of={{ service: service.id }} />
+      <UsageCharts of={{ service: service.id }} hasTraffic={routeLabelsOf(service).length > 0} />
     </div>
   );
 }

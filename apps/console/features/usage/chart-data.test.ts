@@ -19,17 +19,14 @@ const history: UsageHistoryView = {
       severity: 'warning',
       message: 'back',
       target: { kind: 'service', id: 's1', name: 'web' },
+      deployment: { id: 'd1', name: 'web' },
     },
     { atMs: 2, action: 'task.oom', severity: 'error', message: 'killed', target: { kind: 'task', id: 't1' } },
     // Older managers send no target.
     { atMs: 3, action: 'node.down', severity: 'error', message: 'gone' },
   ],
 };
-const labels = {
-  figure: (name: string) => name,
-  reserved: 'reserved',
-  limit: 'limit',
-};
+const labels = (key: string) => key;
 
 test('builds a chart for each available series, with the reservation as a bound', () => {
   const charts = chartsOf(history, labels);
@@ -67,13 +64,13 @@ test('gives each mark the glyph, color and link of its event', () => {
   expect(history.annotations.map((mark) => markOf(mark, mark.message))).toEqual([
     {
       atMs: 1,
-      kind: 'rollback',
+      isDeployment: true,
       glyph: '↺',
       tone: 'warn',
       text: 'back',
-      href: '/service?name=web&tab=revisions',
+      href: '/service?name=web&tab=deployments&deployment=d1',
     },
-    { atMs: 2, kind: 'outOfMemory', glyph: '✕', tone: 'bad', text: 'killed', href: '/task?id=t1' },
-    { atMs: 3, kind: 'nodeDown', glyph: '▼', tone: 'bad', text: 'gone' },
+    { atMs: 2, isDeployment: false, glyph: '✕', tone: 'bad', text: 'killed', href: '/task?id=t1' },
+    { atMs: 3, isDeployment: false, glyph: '▼', tone: 'bad', text: 'gone' },
   ]);
 });

@@ -1,37 +1,52 @@
-import type { UsageHistoryFigure, UsageHistoryView, UsageMark } from '@skep/contract';
+import type { UsageHistoryView, UsageMark } from '@skep/contract';
 
 import { routes } from '../../navigation/routes.ts';
-import type { ChartData, ChartMark, ChartUnit, MarkKind } from '../../ui/charts/chart-model.ts';
+import type { ChartData, ChartLine, ChartMark } from '../../ui/charts/chart-model.ts';
 
-type ChartName = 'cpu' | 'memory' | 'network' | 'diskTraffic' | 'disk' | 'latency' | 'requests';
+/** The polling interval matches the resolution of each time range. */
+export const POLL_INTERVALS_MS = {
+  '1h': 30_000,
+  '6h': 300_000,
+  '24h': 300_000,
+  '7d': 1_800_000,
+  '30d': 1_800_000,
+};
+export type Range = keyof typeof POLL_INTERVALS_MS;
+/** At most the width of the narrowest chart in pixels. */
+export const POINTS = 240;
 
-const CHARTS: readonly {
-  readonly name: ChartName;
-  readonly unit: ChartUnit;
-  readonly figures: readonly UsageHistoryFigure[];
-  readonly amount?: 'cpus' | 'memoryBytes';
-}[] = [
-  { name: 'cpu', unit: 'cpus', figures: ['cpusUsed', 'cpusThrottled'], amount: 'cpus' },
-  { name: 'memory', unit: 'bytes', figures: ['memoryUsedBytes'], amount: 'memoryBytes' },
+const USAGE_CHARTS = [
+  { name: 'cpu', unit: 'cpus', figures: ['cpusUsed', 'cpusThrottled'] },
+  { name: 'memory', unit: 'bytes', figures: ['memoryUsedBytes'] },
   { name: 'network', unit: 'bytesPerSecond', figures: ['receivedBytesPerSecond', 'sentBytesPerSecond'] },
   { name: 'diskTraffic', unit: 'bytesPerSecond', figures: ['readBytesPerSecond', 'writtenBytesPerSecond'] },
   { name: 'disk', unit: 'bytes', figures: ['diskUsedBytes'] },
   {
-    name: 'requests',
+    name: 'routeRequests',
     unit: 'perSecond',
     figures: ['requestsPerSecond', 'clientErrorsPerSecond', 'serverErrorsPerSecond'],
   },
-  { name: 'latency', unit: 'milliseconds', figures: ['latencyP50Ms', 'latencyP95Ms', 'latencyP99Ms'] },
-];
+  { name: 'routeLatency', unit: 'milliseconds', figures: ['latencyP50Ms', 'latencyP95Ms', 'latencyP99Ms'] },
+] as const;
+
+export const TRAFFIC_CHARTS = [
+  { name: 'requests', unit: 'perSecond', figures: ['requestsPerSecond'] },
+  { name: 'errors', unit: 'ratio', figures: ['serverErrorRatio'] },
+  { name: 'latency', unit: 'milliseconds', figures: ['latencyP95Ms'] },
+] as const;
+
+type ChartSpec = (typeof USAGE_CHARTS | typeof TRAFFIC_CHARTS)[number];
+type Figure = ChartSpec['figures'][number];
+
+interface History
+  extends
+    Pick<UsageHistoryView, 'fromMs' | 'stepMs' | 'createdAtMs' | 'knownSinceMs'>,
+    Partial<Pick<UsageHistoryView, 'target' | 'reserved' | 'limit'>> {
+  readonly series: Partial<Record<Figure, Pick<ChartLine, 'avg' | 'max'>>>;
+}
 
 /** Shown only if it is ever above zero, because most services are never throttled. */
-const HIDDEN_IF_ZERO: UsageHistoryFigure = 'cpusThrottled';
-
-interface Labels {
-  readonly figure: (figure: UsageHistoryFigure) => string;
-  readonly reserved: string;
-  readonly limit: string;
-}
+const HIDDEN_IF_ZERO: Figure = 'cpusThrottled';
 
 /** Returns the number of leading steps in which the target did not exist. Two steps remain, so the axis has a length. */
 function stepsBeforeCreation({
@@ -39,8 +54,8 @@ function stepsBeforeCreation({
   fromMs,
   stepMs,
   createdAtMs = fromMs,
-  knownSinceMs = fromMs,
-}: UsageHistoryView): number {
+  knownSinceMs = createdAtMs,
+}: History): number {
   const count = Object.values(series)[0]?.avg.length ?? 0;
   return Math.max(
     0,
@@ -50,13 +65,15 @@ function stepsBeforeCreation({
 
 /** Returns the charts for which the history has data. They start when the target was created, at the earliest. */
 export function chartsOf(
-  history: UsageHistoryView,
-  labels: Labels,
-): readonly { readonly name: ChartName; readonly data: ChartData }[] {
-  const { series, reserved, limit, stepMs } = history;
+  history: History,
+  labelOf: (key: Figure | 'reserved' | 'limit' | 'capacity') => string,
+  specs: readonly ChartSpec[] = USAGE_CHARTS,
+): readonly { readonly name: ChartSpec['name']; readonly data: ChartData }[] {
+  const { target, series, reserved, limit, stepMs } = history;
   const skipped = stepsBeforeCreation(history);
   const fromMs = history.fromMs + skipped * stepMs;
-  return CHARTS.flatMap(({ name, unit, figures, amount }) => {
+  const limitKey = target?.kind === 'node' || target?.kind === 'cluster' ? 'capacity' : 'limit';
+  return specs.flatMap(({ name, unit, figures }) => {
     const lines = figures.flatMap((key) => {
       const samples = series[key];
       const isShown =
@@ -66,43 +83,51 @@ export function chartsOf(
         : [
             {
               key,
-              label: labels.figure(key),
+              label: labelOf(key),
               avg: samples.avg.slice(skipped),
               max: samples.max.slice(skipped),
             },
           ];
     });
+    const amount = name === 'cpu' ? 'cpus' : 'memoryBytes';
     const bounds =
-      amount === undefined
+      name !== 'cpu' && name !== 'memory'
         ? []
         : [
-            { label: labels.reserved, value: reserved[amount] },
-            { label: labels.limit, value: limit[amount] },
+            { label: labelOf('reserved'), value: reserved?.[amount] },
+            { label: labelOf(limitKey), value: limit?.[amount] },
           ].flatMap(({ label, value }) => (value === undefined ? [] : [{ label, value }]));
     return lines.length === 0 ? [] : [{ name, data: { fromMs, stepMs, unit, lines, bounds } }];
   });
 }
 
 /** All other events belong to updates. */
-const MARKS: Readonly<Record<string, { readonly kind: MarkKind; readonly glyph: string }>> = {
-  'task.oom': { kind: 'outOfMemory', glyph: '✕' },
-  'task.failed': { kind: 'taskFailed', glyph: '✕' },
-  'node.down': { kind: 'nodeDown', glyph: '▼' },
-  'rollout.rolled-back': { kind: 'rollback', glyph: '↺' },
-};
+const GLYPHS: Readonly<Record<string, string>> = { 'task.oom': '✕', 'task.failed': '✕', 'node.down': '▼' };
 
-/** Converts an event to a chart mark with the console's usual glyph. `text` is the localized description. */
-export function markOf({ atMs, action, severity, target }: UsageMark, text: string): ChartMark {
-  const tone = severity === 'error' ? 'bad' : severity === 'warning' ? 'warn' : 'go';
-  const { kind, glyph } = MARKS[action] ?? { kind: tone === 'go' ? 'update' : 'updateProblem', glyph: '▲' };
-  return { atMs, kind, glyph, tone, text, href: hrefOf(target) };
+/** Whether an event gets a mark. The start of a deployment has one, so its normal progress needs none. */
+export function isMarked({ action, severity }: UsageMark): boolean {
+  return !action.startsWith('rollout.') || severity !== 'info';
 }
 
-/** Returns the link to a service's revisions, a task or a node. */
-function hrefOf({ kind, id, name }: NonNullable<UsageMark['target']> = { kind: '' }): string | undefined {
+/** Converts an event to a chart mark with the console's usual glyph. `text` is the localized description. */
+export function markOf(mark: UsageMark, text: string): ChartMark {
+  const { atMs, action, severity, attributes } = mark;
+  const tone = severity === 'error' ? 'bad' : severity === 'warning' ? 'warn' : 'go';
+  const isRollback = action === 'rollout.rolled-back' || attributes?.['rollback'] === 'true';
+  const glyph = GLYPHS[action] ?? (isRollback ? '↺' : '▲');
+  return { atMs, isDeployment: mark.deployment !== undefined, glyph, tone, text, href: hrefOf(mark) };
+}
+
+/** Returns the link to a deployment, a service's events, a task or a node. */
+function hrefOf({ target: { kind, id, name } = { kind: '' }, deployment }: UsageMark): string | undefined {
   switch (kind) {
     case 'service':
-      return name === undefined ? undefined : routes.service({ name, tab: 'revisions' });
+      return (
+        name &&
+        routes.service(
+          deployment ? { name, tab: 'deployments', deployment: deployment.id } : { name, tab: 'events' },
+        )
+      );
     case 'task':
       return id === undefined ? undefined : routes.task({ id });
     case 'node':

@@ -181,7 +181,7 @@ test('changes the certificate settings, and shows a rejected value at its field'
 test('charts the requests and the latency percentiles of each route', async ({ page, manager }) => {
   await stubDomains(page, await createShop(manager, { 'skep.domain': 'shop.test' }));
   await openLive(page, '/service?name=shop&tab=metrics');
-  await expect(page.getByText('No requests were recorded in this period.')).toBeVisible();
+  await expect(page.getByText('No requests were recorded in this period.')).toHaveCount(4);
   await expect(page.getByRole('heading', { name: 'Requests to shop.example.com' })).toBeVisible();
   expect(await axeViolations(page)).toEqual([]);
   await page.getByRole('button', { name: 'Latency of shop.example.com: show as table' }).click();

@@ -1,5 +1,7 @@
 import type { UsageSteps } from '@skep/controlplane/usage-history';
-import { USAGE_METRICS, UsageHistory, UsageSample } from '@skep/controlplane/usage-history';
+import { USAGE_METRICS, UsageHistory, UsageSample, sampleRoutes } from '@skep/controlplane/usage-history';
+import { routeIdOf } from '@skep/model';
+import { routeOwnersOf } from '@skep/orchestrator';
 
 import type { HourlyUsageQuery } from './history.ts';
 import { fakeUsage, type UsageMoment } from './usage.ts';
@@ -84,6 +86,9 @@ export class FakeUsageHistory extends UsageHistory {
     this.#isGenerated = true;
     const { nowMs, view } = this.#world;
     const nodes = view.list('node');
+    const routeIds = routeOwnersOf(view).flatMap(({ id, routes }) =>
+      routes.map(({ name }) => routeIdOf(id, name)),
+    );
     let moment: UsageMoment | undefined;
     const usage = fakeUsage(this.#world, () => moment);
     for (const atMs of sampleTimes(nowMs)) {
@@ -95,6 +100,7 @@ export class FakeUsageHistory extends UsageHistory {
         sample.add(view, usage, node);
       });
       Array.from(sample.finish());
+      Array.from(sampleRoutes(this, usage, routeIds, atMs));
     }
   }
 }

@@ -1,4 +1,5 @@
 import type { UsageView } from '@skep/controlplane';
+import { LATENCY_BOUNDS_MS } from '@skep/wire';
 
 import type { World } from './world.ts';
 
@@ -28,7 +29,20 @@ export function fakeUsage(world: World, moment: () => UsageMoment | undefined = 
   };
   const times = () => ({ atMs: world.nowMs - (world.nowMs % INTERVAL_MS), everyMs: INTERVAL_MS });
   return {
-    route: () => undefined,
+    route: (routeId) => {
+      const requestsTotal = (20 + 100 * hashToUnit(routeId)) * wave(routeId);
+      const perSecond = {
+        requestsTotal,
+        clientErrorsTotal: requestsTotal / 50,
+        serverErrorsTotal: (requestsTotal * wave('errors')) / 400,
+        connectErrorsTotal: 0,
+      };
+      const slowRate = 0.1 * wave('latency') * requestsTotal;
+      const latencyRates = [...LATENCY_BOUNDS_MS, Infinity].map((boundMs) =>
+        boundMs === 25 ? requestsTotal - slowRate : boundMs === 100 ? slowRate : 0,
+      );
+      return { ...times(), totals: perSecond, perSecond, latencyMs: 24, latencyRates };
+    },
     requests: () => undefined,
     node: (nodeId) => {
       const node = world.view.get('node', nodeId);

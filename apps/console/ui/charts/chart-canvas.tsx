@@ -4,15 +4,7 @@ import { useEffect, useEffectEvent, useRef } from 'react';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 
-import {
-  CHART_PX,
-  PLOT_MARGINS,
-  isLabelUncut,
-  maxValue,
-  isolatedSteps,
-  shownBounds,
-  axisMax,
-} from './chart-model.ts';
+import { PLOT_MARGINS, isLabelUncut, maxValue, isolatedSteps, shownBounds, axisMax } from './chart-model.ts';
 import type { ChartData } from './chart-model.ts';
 import { seriesStyle } from './series.tsx';
 
@@ -33,16 +25,19 @@ interface ChartCanvasProps {
   readonly formatTime: (atMs: number) => string;
   /** Reports the step under the crosshair, which another chart can also move. */
   readonly onStep: (step: number | undefined) => void;
+  /** Reports the width of the plot area in pixels. */
+  readonly onWidth: (width: number) => void;
 }
 
 /** Draws the lines with uPlot. It is hidden from screen readers, because the caption has the same information. */
-export function ChartCanvas({ data, formatValue, formatTime, onStep }: ChartCanvasProps) {
+export function ChartCanvas({ data, formatValue, formatTime, onStep, onWidth }: ChartCanvasProps) {
   const box = useRef<HTMLDivElement>(null);
   /** Preserves the crosshair position when the data changes. */
   const crosshair = useRef(NO_CROSSHAIR);
   const valueText = useEffectEvent(formatValue);
   const timeText = useEffectEvent(formatTime);
   const reportStep = useEffectEvent(onStep);
+  const reportWidth = useEffectEvent(onWidth);
   useEffect(() => {
     const host = box.current;
     if (host === null) {
@@ -71,7 +66,8 @@ export function ChartCanvas({ data, formatValue, formatTime, onStep }: ChartCanv
     };
     draw();
     const resizeObserver = new ResizeObserver(() => {
-      plot?.setSize({ width: host.clientWidth, height: CHART_PX });
+      plot?.setSize({ width: host.clientWidth, height: host.clientHeight });
+      reportWidth(host.clientWidth - PLOT_MARGINS.left - PLOT_MARGINS.right);
     });
     resizeObserver.observe(host);
     // A canvas must be redrawn when the theme changes.
@@ -84,7 +80,11 @@ export function ChartCanvas({ data, formatValue, formatTime, onStep }: ChartCanv
     };
   }, [data]);
   return (
-    <div ref={box} aria-hidden="true" className="min-w-0 overflow-hidden [&_.u-cursor-x]:border-muted!">
+    <div
+      ref={box}
+      aria-hidden="true"
+      className="h-full min-w-0 overflow-hidden [&_.u-cursor-x]:border-muted!"
+    >
       <div data-plot="" />
       {data.lines.map((line, index) => (
         <span key={line.key} data-colour="" className="series hidden" style={seriesStyle(index)} />
@@ -113,7 +113,7 @@ function timeLabels(plot: uPlot, ticks: number[], formatTime: (atMs: number) => 
   });
 }
 
-interface PlotOptions extends Omit<ChartCanvasProps, 'data'> {
+interface PlotOptions extends Omit<ChartCanvasProps, 'data' | 'onWidth'> {
   readonly crosshair: typeof NO_CROSSHAIR;
 }
 
@@ -127,14 +127,14 @@ function optionsOf(
   const grid = colours.at(-1) ?? '';
   const bounds = shownBounds(data);
   const top = axisMax(
-    maxValue([...data.lines.map(({ max }) => max), bounds.map(({ value }) => value)]),
+    maxValue([...data.lines.map(({ avg }) => avg), bounds.map(({ value }) => value)]),
     data.unit,
   );
   const font = `11px ${getComputedStyle(host).fontFamily}`;
   const axis = { stroke: muted, font, ticks: { show: false } } as const;
   return {
     width: host.clientWidth,
-    height: CHART_PX,
+    height: host.clientHeight,
     ms: 1,
     padding: [PLOT_MARGINS.top, PLOT_MARGINS.right, 0, 0],
     legend: { show: false },

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import {
   maxValue,
   isLabelUncut,
-  hidesPeak,
   missingSpans,
   isolatedSteps,
   placeMarks,
@@ -19,7 +18,7 @@ import {
 const line: ChartLine = { key: 'cpusUsed', label: 'CPU', avg: [1, null, 3], max: [2, null, 8] };
 const mark = (atMs: number): ChartMark => ({
   atMs,
-  kind: 'update',
+  isDeployment: false,
   glyph: '▲',
   tone: 'go',
   text: String(atMs),
@@ -27,12 +26,23 @@ const mark = (atMs: number): ChartMark => ({
 
 test('rounds the axis maximum up to a round number', () => {
   expect([0, 0.07, 1, 3, 4.1, 7].map((highest) => axisMax(highest, 'cpus'))).toEqual([
-    0.001, 0.1, 1, 4, 5, 10,
+    0.001, 0.08, 1, 3, 5, 8,
   ]);
   expect([300, 512, 513, 1_500].map((highest) => axisMax(highest * 2 ** 20, 'bytes') / 2 ** 20)).toEqual([
-    512, 512, 1_024, 2_048,
+    300,
+    600,
+    600,
+    1.6 * 1024,
   ]);
-  expect([0, 1, 3].map((highest) => axisMax(highest, 'bytesPerSecond'))).toEqual([2, 2, 4]);
+  expect([0, 1, 3].map((highest) => axisMax(highest, 'bytesPerSecond'))).toEqual([2, 2, 3]);
+  expect([71, 900].map((highest) => axisMax(highest * 2 ** 30, 'bytes') / 2 ** 30)).toEqual([80, 1024]);
+});
+
+test.each(['cpus', 'bytes', 'ratio'] as const)('the data fills most of an axis of %s', (unit) => {
+  for (let highest = 2; highest < 1e13; highest *= 1.07) {
+    expect(highest / axisMax(highest, unit)).toBeGreaterThan(0.74);
+    expect(highest / axisMax(highest, unit)).toBeLessThanOrEqual(1);
+  }
 });
 
 test('finds the maximum of lines with gaps, and 0 without values', () => {
@@ -40,9 +50,14 @@ test('finds the maximum of lines with gaps, and 0 without values', () => {
   expect(maxValue([[null], []])).toBe(0);
 });
 
-test('hides a bound far above the lines', () => {
-  const near = { label: 'reserved', value: 32 };
-  expect(shownBounds({ lines: [line], bounds: [near, { label: 'limit', value: 33 }] })).toEqual([near]);
+test('hides a bound far above or below the lines', () => {
+  const near = { label: 'reserved', value: 6 };
+  expect(
+    shownBounds({
+      lines: [line],
+      bounds: [near, { label: 'limit', value: 7 }, { label: 'tiny', value: 0.01 }],
+    }),
+  ).toEqual([near]);
 });
 
 test('the summary has the average, and the peak with its time', () => {
@@ -92,12 +107,12 @@ test('groups nearby marks and omits marks outside the range', () => {
   ]);
 });
 
-test('lists only the latest marks of a large group', () => {
-  const marks = [1, 2, 3, 4, 5, 6, 7].map(mark);
-  expect(formatMarks(marks, (atMs) => `0:0${String(atMs)}`)).toBe(
-    '+2 · 0:03 3 · 0:04 4 · 0:05 5 · 0:06 6 · 0:07 7',
+test('lists the latest marks of a large group, but never omits a deployment for them', () => {
+  const marks = [{ ...mark(1), isDeployment: true }, ...[2, 3, 4, 5, 6, 7].map(mark)];
+  expect(formatMarks(marks, (atMs) => `0:0${String(atMs)}`).join()).toBe(
+    '0:01 1,0:04 4,0:05 5,0:06 6,0:07 7,+2',
   );
-  expect(formatMarks(marks.slice(0, 1), String)).toBe('1 1');
+  expect(formatMarks(marks.slice(0, 1), String)).toEqual(['1 1']);
 });
 
 test('exports gaps as empty CSV cells', () => {
@@ -110,10 +125,4 @@ test('exports gaps as empty CSV cells', () => {
       '',
     ].join('\r\n'),
   );
-});
-
-test('a line hides its peak if no step average comes close to it', () => {
-  expect(hidesPeak({ avg: [1, null, 3], max: [8, null, 3] })).toBe(true);
-  expect(hidesPeak({ avg: [1, null, 3], max: [2, null, 3.1] })).toBe(false);
-  expect(hidesPeak({ avg: [null], max: [null] })).toBe(false);
 });

@@ -1,5 +1,5 @@
 /** The data model of charts, and the layout logic that needs no browser. */
-export type ChartUnit = 'cpus' | 'bytes' | 'bytesPerSecond' | 'milliseconds' | 'perSecond';
+export type ChartUnit = 'cpus' | 'bytes' | 'bytesPerSecond' | 'milliseconds' | 'perSecond' | 'ratio';
 type Values = readonly (number | null)[];
 
 export interface ChartLine {
@@ -16,11 +16,9 @@ interface ChartBound {
   readonly value: number;
 }
 
-/** The entries of the legend. */
-export type MarkKind = 'update' | 'updateProblem' | 'rollback' | 'taskFailed' | 'outOfMemory' | 'nodeDown';
-
 export interface ChartMark {
-  readonly kind: MarkKind;
+  /** A deployment or rollback. It takes precedence over nearby marks, which are often its effects. */
+  readonly isDeployment: boolean;
   readonly atMs: number;
   readonly glyph: string;
   readonly tone: 'go' | 'warn' | 'bad';
@@ -37,19 +35,20 @@ export interface ChartData {
   readonly bounds: readonly ChartBound[];
 }
 
-/** The height of a chart, and the margins around its plot area, in pixels. */
-export const CHART_PX = 150;
-export const PLOT_MARGINS = { top: 8, right: 12, bottom: 24, left: 64 } as const;
+/** The margins around the plot area, in pixels. The marks are in the top margin. */
+export const PLOT_MARGINS = { top: 24, right: 12, bottom: 24, left: 64 } as const;
 
-/** The lowest maximum of a decimal axis. */
-const DECIMAL_AXIS_MIN = 0.001;
+/** The lowest maximum of an axis. */
+const AXIS_MIN = { cpus: 0.001, bytes: 2, bytesPerSecond: 2, milliseconds: 1, perSecond: 0.1, ratio: 0.01 };
 /** Samples reach every manager within this time. */
 const SAMPLE_LAG_MS = 120_000;
 /** A generous average for the font of the axes. */
 const CHARACTER_PX = 6.5;
-/** A bound above this multiple of the maximum would flatten the lines, so only the caption shows it. */
-const BOUND_RATIO_MAX = 4;
-const ROUND_FACTORS = [1, 2, 4, 5, 10] as const;
+/** A bound above this multiple of the maximum would flatten the lines, so only the summary has it. */
+const BOUND_RATIO_MAX = 2;
+/** A bound below this multiple would coincide with the time axis. */
+const BOUND_RATIO_MIN = 0.03;
+const ROUND_FACTORS = [1, 1.2, 1.6, 2, 2.4, 3, 4, 5, 6, 8, 10] as const;
 /** The maximum number of marks in one tooltip. */
 const LISTED_MARKS_MAX = 5;
 
@@ -60,35 +59,26 @@ export function maxValue(lines: readonly Values[]): number {
 
 /** Returns the bounds that are drawn in the plot. */
 export function shownBounds({ lines, bounds }: Pick<ChartData, 'lines' | 'bounds'>): readonly ChartBound[] {
-  const highest = maxValue(lines.map(({ max }) => max));
-  return bounds.filter(({ value }) => value <= highest * BOUND_RATIO_MAX);
+  const highest = maxValue(lines.map(({ avg }) => avg));
+  return bounds.filter(
+    ({ value }) => value <= highest * BOUND_RATIO_MAX && value >= highest * BOUND_RATIO_MIN,
+  );
 }
 
-/** Returns a round maximum for the y-axis. For bytes it is a power of two, so that the middle tick is one too. */
+/** Returns a round maximum for the y-axis, at most a third above the value. Bytes are round in their binary unit. */
 export function axisMax(highest: number, unit: ChartUnit): number {
-  if (unit === 'bytes' || unit === 'bytesPerSecond') {
-    let top = 2;
-    while (top < highest) {
-      top *= 2;
-    }
-    return top;
-  }
-  if (highest <= DECIMAL_AXIS_MIN) {
-    return DECIMAL_AXIS_MIN;
-  }
-  const size = 10 ** Math.floor(Math.log10(highest));
-  return size * (ROUND_FACTORS.find((each) => each * size >= highest) ?? 10);
+  const value = Math.max(highest, AXIS_MIN[unit]);
+  const isBinary = unit === 'bytes' || unit === 'bytesPerSecond';
+  const scale = isBinary ? 1024 ** Math.floor(Math.log2(value) / 10) : 1;
+  const size = scale * 10 ** Math.floor(Math.log10(value / scale));
+  const top = size * (ROUND_FACTORS.find((each) => each * size >= value) ?? 10);
+  return isBinary && top >= 1000 * scale ? 1024 * scale : top;
 }
 
 interface Summary {
   readonly average: number;
   readonly peak: number;
   readonly peakAtMs: number;
-}
-
-/** Whether the peak is visibly above the drawn line, which shows the average of each step. */
-export function hidesPeak({ avg, max }: Pick<ChartLine, 'avg' | 'max'>): boolean {
-  return maxValue([max]) > maxValue([avg]) * 1.05;
 }
 
 /** Returns the average and peak of a line, or `undefined` if it has no values. */
@@ -183,11 +173,22 @@ export function placeMarks(
   return placed;
 }
 
-/** Formats a group of marks: the count of omitted ones, then the latest. */
-export function formatMarks(marks: readonly ChartMark[], timeText: (atMs: number) => string): string {
-  const listed = marks.slice(-LISTED_MARKS_MAX).map(({ atMs, text }) => `${timeText(atMs)} ${text}`);
-  const rest = marks.length - listed.length;
-  return [...(rest > 0 ? [`+${String(rest)}`] : []), ...listed].join(' · ');
+const TONE_RANKS = { go: 0, warn: 1, bad: 2 } as const;
+
+/** Sorts a group of marks by importance. The last one represents the group. */
+export function rankMarks(marks: readonly ChartMark[]): ChartMark[] {
+  return marks.toSorted(
+    (a, b) => Number(a.isDeployment) - Number(b.isDeployment) || TONE_RANKS[a.tone] - TONE_RANKS[b.tone],
+  );
+}
+
+/** Formats a group of marks as lines: the most important ones in time order, then the count of the others. */
+export function formatMarks(marks: readonly ChartMark[], timeText: (atMs: number) => string): string[] {
+  const important = rankMarks(marks).slice(-LISTED_MARKS_MAX);
+  const listed = marks
+    .filter((mark) => important.includes(mark))
+    .map(({ atMs, text }) => `${timeText(atMs)} ${text}`);
+  return marks.length > listed.length ? [...listed, `+${String(marks.length - listed.length)}`] : listed;
 }
 
 /** Formats the data as CSV: the time, then the average and peak of each line. */

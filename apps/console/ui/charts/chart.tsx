@@ -1,22 +1,23 @@
 'use client';
 
 import clsx from 'clsx';
+import { Download, Table2 } from 'lucide-react';
 import Link from 'next/link';
 import { useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { download } from '../browser/download.ts';
 import { LazyBoundary, lazyNamed } from '../browser/lazy.tsx';
-import { Button } from '../controls/button.tsx';
+import { IconButton } from '../controls/button.tsx';
 import { scaleBytes, useCpusParts, useDuration } from '../format/quantity.tsx';
 import { Panel } from '../layout/panel.tsx';
 import { Tooltip } from '../popups/tooltip.tsx';
 import {
-  CHART_PX,
   PLOT_MARGINS,
-  hidesPeak,
   missingSpans,
   placeMarks,
+  rankMarks,
+  shownBounds,
   summaryOf,
   formatMarks,
   toCsv,
@@ -31,11 +32,11 @@ import { seriesStyle } from './series.tsx';
 const ChartCanvas = lazyNamed(async () => (await import('./chart-canvas.tsx')).ChartCanvas);
 
 const DAY_MS = 86_400_000;
-/** The width of a mark's touch target, as a share of the chart's width on a phone. */
-const MARK_SHARE = 0.08;
+/** The width of a mark's touch target. */
+const MARK_PX = 24;
 /** The maximum number of missing spans whose times are listed. */
 const LISTED_SPANS_MAX = 3;
-const GAP_CLASS = 'border-x border-dashed border-muted/40 bg-muted/10';
+const SWATCH_CLASS = 'mr-1.5 inline-block w-3 border-current align-middle';
 const MARK_TONES = { go: 'text-go', warn: 'text-warn', bad: 'text-bad' } as const;
 
 function useValueText(unit: ChartUnit): (value: number, axisTop?: number) => string {
@@ -44,6 +45,9 @@ function useValueText(unit: ChartUnit): (value: number, axisTop?: number) => str
   return (value, axisTop) => {
     if (unit === 'cpus') {
       return cpusParts(value, axisTop).join(' ');
+    }
+    if (unit === 'ratio') {
+      return format.number(value, { style: 'percent', maximumSignificantDigits: 2 });
     }
     if (unit === 'milliseconds' || unit === 'perSecond') {
       const [shown, suffix] =
@@ -67,124 +71,139 @@ function useTimeText({ lines, stepMs }: ChartData): (atMs: number) => string {
     });
 }
 
-interface ChartProps {
+interface PlotProps {
   readonly title: string;
   /** Must keep its identity until the data changes. */
   readonly data: ChartData;
   /** Events to annotate. */
   readonly marks: readonly ChartMark[];
+}
+
+interface ChartProps extends Omit<PlotProps, 'data'> {
+  readonly data: ChartData | undefined;
+  /** Shown without data, in the same height. */
+  readonly empty?: string;
+  /** The latest value, shown as the headline. */
+  readonly current?: number | undefined;
+  readonly isCompact?: boolean;
   /** The base name of the CSV download. */
   readonly file: string;
 }
 
 /** Shows a time series chart with a text summary, a table view and a CSV download. */
-export function Chart({ title, data, marks, file }: ChartProps) {
+export function Chart({ title, data, empty, current, isCompact = false, marks, file }: ChartProps) {
   const t = useTranslations('usage');
+  const valueText = useValueText(data?.unit ?? 'ratio');
   const [isTable, setTable] = useState(false);
+  const View = isTable ? ValueTable : Plot;
+  const actions = data && (
+    <>
+      <IconButton
+        label={t('tableOf', { name: title })}
+        aria-pressed={isTable}
+        onClick={() => setTable(!isTable)}
+      >
+        <Table2 size={14} />
+      </IconButton>
+      <IconButton
+        label={t('csvOf', { name: title })}
+        onClick={() => download(`${file}.csv`, toCsv(data), 'text/csv')}
+      >
+        <Download size={14} />
+      </IconButton>
+    </>
+  );
   return (
-    <Panel
-      title={title}
-      actions={
-        <>
-          <Button
-            tone="ghost"
-            aria-pressed={isTable}
-            aria-label={t('tableOf', { name: title })}
-            onClick={() => {
-              setTable(!isTable);
-            }}
-          >
-            {t('table')}
-          </Button>
-          <Button
-            tone="ghost"
-            aria-label={t('csvOf', { name: title })}
-            onClick={() => {
-              download(`${file}.csv`, toCsv(data), 'text/csv');
-            }}
-          >
-            CSV
-          </Button>
-        </>
-      }
-    >
-      {isTable ? <ValueTable title={title} data={data} /> : <Plot title={title} data={data} marks={marks} />}
+    <Panel isFlush title={title} actions={actions}>
+      <div className="flex h-48 flex-col px-4 py-2">
+        {isCompact && data !== undefined ? (
+          <p className="text-xl font-semibold figures">
+            <span className="sr-only">{t('current')} </span>
+            {current === undefined ? '–' : valueText(current)}
+          </p>
+        ) : null}
+        {data === undefined ? (
+          <p className="m-auto text-center text-muted">{empty}</p>
+        ) : (
+          <View title={title} data={data} marks={marks} />
+        )}
+      </div>
     </Panel>
   );
 }
 
-function Plot({ title, data, marks }: Omit<ChartProps, 'file'>) {
+function Plot({ title, data, marks }: PlotProps) {
   const t = useTranslations('usage');
   const valueText = useValueText(data.unit);
   const timeText = useTimeText(data);
   const duration = useDuration();
   const [step, setStep] = useState<number>();
-  const summaries = data.lines.map((line) => {
-    const summary = summaryOf(line, data);
-    const isTitle = line.label === title && data.lines.length === 1;
-    return summary === undefined
-      ? t('lineUnknown', { name: line.label })
-      : t(isTitle ? 'onlyLineSummary' : 'lineSummary', {
-          name: line.label,
-          average: valueText(summary.average),
-          peak: valueText(summary.peak),
-          time: timeText(summary.peakAtMs),
-        });
-  });
+  const [width, setWidth] = useState<number>();
   const lastStep = Math.max(1, (data.lines[0]?.avg.length ?? 0) - 1);
-  const placed = placeMarks(marks, { ...data, untilMs: data.fromMs + lastStep * data.stepMs }, MARK_SHARE);
+  const untilMs = data.fromMs + lastStep * data.stepMs;
   const gaps = missingSpans(data);
-  const gapTexts = useGapTexts(data, gaps);
+  const summary = [
+    ...data.lines.map((line) => {
+      const found = summaryOf(line, data);
+      return found === undefined
+        ? t('lineUnknown', { name: line.label })
+        : t('lineSummary', {
+            name: line.label,
+            average: valueText(found.average),
+            peak: valueText(found.peak),
+            time: timeText(found.peakAtMs),
+          });
+    }),
+    ...data.bounds.map(({ label, value }) => `${label} ${valueText(value)}`),
+    ...useGapTexts(data, gaps),
+    t('stepLength', { duration: duration(data.stepMs) }),
+  ];
+  const legendText = ({ label, avg }: ChartData['lines'][number]) => {
+    const value = avg[step ?? -1] ?? undefined;
+    return step === undefined ? label : `${label} ${value === undefined ? '–' : valueText(value)}`;
+  };
   return (
-    <figure aria-label={[title, ...summaries, ...gapTexts].join('. ')} className="m-0">
-      <Marks data={data} placed={placed} />
-      <div className="relative">
+    <figure aria-label={[title, ...summary].join('. ')} className="m-0 flex min-h-0 flex-1 flex-col">
+      <div className="relative min-h-0 flex-1">
         <GapBands gaps={gaps} lastStep={lastStep} />
-        <LazyBoundary fallback={<div style={{ height: CHART_PX }} />}>
-          <ChartCanvas data={data} formatValue={valueText} formatTime={timeText} onStep={setStep} />
+        <LazyBoundary fallback={null}>
+          <ChartCanvas
+            data={data}
+            formatValue={valueText}
+            formatTime={timeText}
+            onStep={setStep}
+            onWidth={setWidth}
+          />
         </LazyBoundary>
+        {width === undefined ? null : (
+          <Marks data={data} placed={placeMarks(marks, { ...data, untilMs }, MARK_PX / width)} />
+        )}
       </div>
-      <figcaption className="mt-2 flex flex-wrap gap-x-4 gap-y-1 text-xs text-muted figures">
-        {data.lines.map((line, index) => {
-          const value = step === undefined ? undefined : line.avg[step];
-          return (
-            <span key={line.key} className="inline-flex items-center gap-1.5">
-              <span
-                aria-hidden="true"
-                className="series h-0.5 w-3 rounded-full bg-current"
-                style={seriesStyle(index)}
-              />
-              {step === undefined
-                ? summaries[index]
-                : value === undefined || value === null
-                  ? t('lineUnknown', { name: line.label })
-                  : `${line.label} ${valueText(value)}`}
+      <Tooltip text={<Lines texts={summary} />} side="bottom">
+        <figcaption tabIndex={0} className="flex max-w-full gap-3 self-start text-xs text-muted figures">
+          {step === undefined ? null : <span>{timeText(data.fromMs + step * data.stepMs)}</span>}
+          {data.lines.map((line, index) => (
+            <span key={line.key} className="truncate">
+              <span className={clsx(SWATCH_CLASS, 'series border-t-2')} style={seriesStyle(index)} />
+              {legendText(line)}
             </span>
-          );
-        })}
-        {data.bounds.map((bound, index) => (
-          <span key={bound.label} className="inline-flex items-center gap-1.5">
-            <span
-              aria-hidden="true"
-              className={clsx('w-3 border-t border-current', index === 0 ? 'border-dashed' : 'border-dotted')}
-            />
-            {bound.label} {valueText(bound.value)}
-          </span>
-        ))}
-        {gapTexts.map((text) => (
-          <span key={text} className="inline-flex items-center gap-1.5">
-            <span aria-hidden="true" className={clsx('size-3 shrink-0', GAP_CLASS)} />
-            {text}
-          </span>
-        ))}
-        {data.lines.some(hidesPeak) ? (
-          <span>{t('lineAverages', { duration: duration(data.stepMs) })}</span>
-        ) : null}
-        <MarkLegend placed={placed} />
-        {step === undefined ? null : <span>{timeText(data.fromMs + step * data.stepMs)}</span>}
-      </figcaption>
+          ))}
+          {(step === undefined ? shownBounds(data) : []).map(({ label }, index) => (
+            <span key={label} className="truncate">
+              <span
+                className={clsx(SWATCH_CLASS, 'border-t', index === 0 ? 'border-dashed' : 'border-dotted')}
+              />
+              {label}
+            </span>
+          ))}
+        </figcaption>
+      </Tooltip>
     </figure>
   );
+}
+
+function Lines({ texts }: { readonly texts: readonly string[] }) {
+  return <span className="whitespace-pre-line">{texts.join('\n')}</span>;
 }
 
 /** Returns the description of the missing spans, or nothing if there are none. */
@@ -213,7 +232,7 @@ function GapBands({ gaps, lastStep }: { readonly gaps: readonly Gap[]; readonly 
       {gaps.map(({ first, end }) => (
         <div
           key={first}
-          className={clsx('@container absolute inset-y-0', GAP_CLASS)}
+          className="@container absolute inset-y-0 bg-muted/10"
           style={{ left: percent(first - 1), right: percent(lastStep - end) }}
         >
           <span className="mt-5 hidden text-center text-xs text-muted @min-[3.25rem]:block">
@@ -227,61 +246,44 @@ function GapBands({ gaps, lastStep }: { readonly gaps: readonly Gap[]; readonly 
 
 type PlacedMarks = ReturnType<typeof placeMarks>;
 
-/** Returns the mark that represents a group. */
-function worstOf(group: readonly ChartMark[]): ChartMark | undefined {
-  return group.find(({ tone }) => tone === 'bad') ?? group.find(({ tone }) => tone === 'warn') ?? group[0];
-}
-
-/** Explains the glyphs that the chart shows. */
-function MarkLegend({ placed }: { readonly placed: PlacedMarks }) {
-  const t = useTranslations('usage.marks');
-  const shown = placed.flatMap(({ marks }) => worstOf(marks) ?? []);
-  const entries = new Map(shown.map((mark) => [`${mark.kind} ${mark.tone}`, mark]));
-  return [...entries].map(([key, { kind, glyph, tone }]) => (
-    <span key={key} className="inline-flex items-center gap-1.5">
-      <span aria-hidden="true" className={MARK_TONES[tone]}>
-        {glyph}
-      </span>
-      {t(kind)}
-    </span>
-  ));
-}
-
-/** Shows event annotations above the plot. */
+/** Shows event annotations above the plot. A deployment also gets a vertical line. */
 function Marks({ data, placed }: { readonly data: ChartData; readonly placed: PlacedMarks }) {
   const timeText = useTimeText(data);
-  return placed.length === 0 ? null : (
-    <div className="relative h-6" style={{ marginLeft: PLOT_MARGINS.left, marginRight: PLOT_MARGINS.right }}>
-      {placed.map(({ position, marks: group }) => {
-        const text = formatMarks(group, timeText);
-        const worst = worstOf(group);
+  return (
+    <div className="pointer-events-none absolute" style={PLOT_MARGINS}>
+      {placed.map(({ position, marks }) => {
+        const texts = formatMarks(marks, timeText);
+        const { tone = 'go', glyph, href, isDeployment = false } = rankMarks(marks).at(-1) ?? {};
         const attributes = {
-          'aria-label': text,
-          className: clsx(
-            'absolute inline-flex size-6 -translate-x-1/2 items-center justify-center rounded-sm text-xs',
-            MARK_TONES[worst?.tone ?? 'go'],
-          ),
-          style: { left: `${String(position * 100)}%` },
+          'aria-label': texts.join(' · '),
+          className: 'pointer-events-auto absolute -top-6 -left-3 size-6 rounded-sm text-center text-xs/6',
+          children: glyph,
         };
         return (
-          <Tooltip key={position} text={text}>
-            {worst?.href === undefined ? (
-              <span role="img" tabIndex={0} {...attributes}>
-                {worst?.glyph}
-              </span>
-            ) : (
-              <Link href={worst.href} prefetch={false} {...attributes}>
-                {worst.glyph}
-              </Link>
+          <div
+            key={position}
+            className={clsx(
+              'absolute inset-y-0 border-current/35',
+              MARK_TONES[tone],
+              isDeployment && 'border-l',
             )}
-          </Tooltip>
+            style={{ left: `${String(position * 100)}%` }}
+          >
+            <Tooltip text={<Lines texts={texts} />}>
+              {href === undefined ? (
+                <span role="img" tabIndex={0} {...attributes} />
+              ) : (
+                <Link href={href} prefetch={false} {...attributes} />
+              )}
+            </Tooltip>
+          </div>
         );
       })}
     </div>
   );
 }
 
-function ValueTable({ title, data }: Pick<ChartProps, 'title' | 'data'>) {
+function ValueTable({ title, data }: PlotProps) {
   const t = useTranslations('usage');
   const valueText = useValueText(data.unit);
   const timeText = useTimeText(data);
@@ -289,7 +291,7 @@ function ValueTable({ title, data }: Pick<ChartProps, 'title' | 'data'>) {
     value === null || value === undefined ? t('noData') : valueText(value);
   const steps = (data.lines[0]?.avg ?? []).map((_, step) => step).reverse();
   return (
-    <div className="max-h-60 overflow-auto" tabIndex={0} role="region" aria-label={title}>
+    <div className="min-h-0 overflow-auto" tabIndex={0} role="region" aria-label={title}>
       <table className="w-full text-right text-xs figures">
         <thead className="text-muted">
           <tr>

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import { endpoint } from '../schemas/endpoint.ts';
-import { Ref, queryInt } from '../schemas/query.ts';
+import { QueryList, Ref, queryInt } from '../schemas/query.ts';
 import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 const HOUR_MS = 3_600_000;
@@ -37,6 +37,8 @@ export type UsageHistoryFigure = (typeof USAGE_HISTORY_METRICS)[number];
 /** One value per step, or null where there is no data. */
 const Values = z.array(z.number().nonnegative().nullable());
 
+const Series = z.object({ avg: Values, max: Values });
+
 const Amounts = z.object({ cpus: z.number().optional(), memoryBytes: z.number().optional() });
 
 /** An event that annotates a chart. */
@@ -53,6 +55,11 @@ export const UsageMark = z.object({
   target: z.object({ kind: z.string(), id: z.string().optional(), name: z.string().optional() }).optional(),
   /** The event's attributes, from which the message can be translated. */
   attributes: z.record(z.string(), z.string()).optional(),
+  /**
+   * The deployment that the event belongs to, while it is retained. `name` is the deployed stack or service, and
+   * `revision` the number in its history.
+   */
+  deployment: z.object({ id: z.string(), name: z.string(), revision: z.int().optional() }).optional(),
 });
 export type UsageMark = z.infer<typeof UsageMark>;
 
@@ -94,7 +101,7 @@ export const UsageHistoryView = z.object({
   /** The start of the first step with data. Absent if there is none. */
   knownSinceMs: z.int().optional(),
   /** The average and peak of each step. Metrics without data in the range are omitted. */
-  series: z.partialRecord(z.enum(USAGE_HISTORY_METRICS), z.object({ avg: Values, max: Values })),
+  series: z.partialRecord(z.enum(USAGE_HISTORY_METRICS), Series),
   /** For a route: the latency of all responses in the range. */
   percentiles: z
     .object({ latencyP50Ms: z.number(), latencyP95Ms: z.number(), latencyP99Ms: z.number() })
@@ -109,6 +116,24 @@ export const UsageHistoryView = z.object({
   recommendation: renamedFrom('proposal', UsageProposal.optional()),
 });
 export type UsageHistoryView = z.infer<typeof UsageHistoryView>;
+
+/** `serverErrorRatio` is the share of requests with a 5xx response, from 0 to 1. */
+const TrafficFigure = z.enum(['requestsPerSecond', 'serverErrorRatio', 'latencyP95Ms']);
+
+export const TrafficHistoryView = z.object({
+  /** The number of summed routes. Passthrough routes are excluded, because the proxy cannot see their requests. */
+  routeCount: z.int(),
+  fromMs: z.int(),
+  stepMs: z.int(),
+  /** The creation time of the oldest service. */
+  createdAtMs: z.int(),
+  /** Metrics without data in the range are omitted. A step without requests has no error ratio and no latency. */
+  series: z.partialRecord(TrafficFigure, Series),
+  /** The figures of the newest minute with samples, whatever the range. Empty if it is over three minutes old. */
+  current: z.partialRecord(TrafficFigure, z.number()),
+  annotations: z.array(UsageMark),
+});
+export type TrafficHistoryView = z.infer<typeof TrafficHistoryView>;
 
 /** Parses `90m`, `24h` or `30d` to milliseconds. */
 const Range = z
@@ -160,5 +185,22 @@ export const usageHistoryEndpoints = {
         message: 'is required with untilMs',
       }),
     response: UsageHistoryView,
+  }),
+  getTrafficHistory: endpoint({
+    method: 'GET',
+    path: '/usage/traffic',
+    tag: 'usage',
+    summary: 'Get the request rate, error rate and latency of all routes of some services over time',
+    access: 'service.read',
+    scope: 'project',
+    query: z.strictObject({
+      /** Names or IDs. */
+      service: QueryList.pipe(z.array(Ref).min(1).max(100)),
+      /** A period that ends now (default 1h). */
+      range: Range.optional(),
+      /** The maximum number of values per series. */
+      points: queryInt(1, 500).optional(),
+    }),
+    response: TrafficHistoryView,
   }),
 };

@@ -1,6 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import { USAGE_HISTORY_MAX_MS, type RequestOf, type UsageHistoryView } from '@skep/contract';
+import {
+  USAGE_HISTORY_MAX_MS,
+  type RequestOf,
+  type TrafficHistoryView,
+  type UsageHistoryView,
+} from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import {
   USAGE_METRICS,
@@ -10,6 +15,9 @@ import {
   type UsageSteps,
 } from '@skep/controlplane/usage-history';
 import { SwarmError, defined, errorMessage, type Clock } from '@skep/kernel';
+import { routeIdOf } from '@skep/model';
+import { servedRoutesOf } from '@skep/orchestrator';
+import { resolveService } from '@skep/orchestrator/control/resolve';
 import type { Logger } from 'pino';
 
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
@@ -17,7 +25,8 @@ import { UsageHours } from '../../history/usage-hours.ts';
 import { latencyHistory } from './latency-history.ts';
 import { recommendationFacts } from './recommendation-facts.ts';
 import { recommendResources } from './recommendation.ts';
-import { UsageAnnotations } from './usage-annotations.ts';
+import { currentTraffic, sumRoutes, trafficSeries } from './traffic-history.ts';
+import { UsageAnnotations, type Span } from './usage-annotations.ts';
 import { targetOf, type UsageTarget } from './usage-target.ts';
 
 const RANGE_MS = 3_600_000;
@@ -25,6 +34,8 @@ const RANGE_MS = 3_600_000;
 const POINTS = 150;
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
+/** Samples reach every manager within this time. */
+const CURRENT_MS = 3 * MINUTE_MS;
 /** Step lengths that suit a time axis. */
 const STEPS_MS = [0.5, 1, 2, 5, 10, 20, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * MINUTE_MS);
 
@@ -59,6 +70,43 @@ export class UsageHistoryService {
     });
   }
 
+  /** Sums the histories of the HTTP routes of some services. */
+  async traffic(query: RequestOf<'getTrafficHistory'>['query']): Promise<TrafficHistoryView> {
+    const nowMs = this.clock.nowMs();
+    const span = spanOf({ range: query.range }, nowMs);
+    const { services, tasks } = this.controlPlane.view((tx) => {
+      const found = [...new Set(query.service.map((ref) => resolveService(tx, ref)))];
+      return { services: found, tasks: found.flatMap(({ id }) => tx.tasksByService(id)) };
+    });
+    const keys = services.flatMap((service) =>
+      servedRoutesOf(service)
+        .filter(({ protocol }) => protocol !== 'passthrough')
+        .map(({ name }) => routeIdOf(service.id, name)),
+    );
+    const sumOf = async (period: Span): Promise<UsageSteps | undefined> => {
+      const routes: UsageSteps[] = [];
+      // One query at a time, so that a large stack does not take all database connections.
+      for (const key of keys) {
+        const steps = await this.#read({ kind: 'route', key }, period);
+        routes.push(...(steps === undefined ? [] : [steps]));
+      }
+      // After a database error, a route has the shorter steps of the last day.
+      const stepMs = Math.max(...routes.map((steps) => steps.stepMs));
+      return sumRoutes(routes.map((steps) => steps.merged(stepMs / steps.stepMs)));
+    };
+    const sum = await sumOf(span);
+    const steps = sum && downsample(sum, span, query.points ?? POINTS);
+    return {
+      routeCount: keys.length,
+      fromMs: steps === undefined ? span.fromMs : steps.first * steps.stepMs,
+      stepMs: steps?.stepMs ?? MINUTE_MS,
+      createdAtMs: Math.min(...services.map(({ createdAtMs }) => createdAtMs)),
+      series: trafficSeries(steps),
+      current: currentTraffic(await sumOf({ fromMs: nowMs - CURRENT_MS, untilMs: nowMs })),
+      annotations: await this.marks.ofServices(services, tasks, span),
+    };
+  }
+
   /** Always uses the last day, regardless of the requested range. */
   #recommend(serviceId: string): UsageHistoryView['recommendation'] {
     const untilMs = this.clock.nowMs();
@@ -82,7 +130,7 @@ export class UsageHistoryService {
   }
 
   /** Reads the last day from memory, and longer ranges by the hour from the database. */
-  async #read({ kind, key }: UsageTarget, span: Span): Promise<UsageSteps | undefined> {
+  async #read({ kind, key }: Pick<UsageTarget, 'kind' | 'key'>, span: Span): Promise<UsageSteps | undefined> {
     const nowMs = this.clock.nowMs();
     const recent = this.replica.history.read(kind, key, { ...span, nowMs });
     if (kind === 'task' || span.fromMs >= nowMs - DAY_MS - RANGE_MS) {
@@ -103,11 +151,6 @@ export class UsageHistoryService {
     }
     return hours;
   }
-}
-
-interface Span {
-  readonly fromMs: number;
-  readonly untilMs: number;
 }
 
 /** @throws SwarmError `invalid_argument` */

@@ -85,6 +85,11 @@ export class UsageController {
     return this.past.get(query);
   }
 
+  @Handles('getTrafficHistory')
+  traffic(@Input() { query }: RequestOf<'getTrafficHistory'>): Promise<ResponseOf<'getTrafficHistory'>> {
+    return this.past.traffic(query);
+  }
+
   @Handles('listUsageTrends')
   trends(@Input() { query }: RequestOf<'listUsageTrends'>): ResponseOf<'listUsageTrends'> {
     const nowMs = this.clock.nowMs();

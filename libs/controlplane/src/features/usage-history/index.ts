@@ -1,6 +1,7 @@
 export { USAGE_METRICS, isLatencyBucket, type UsageMetric, type UsageKind } from './layout.ts';
 export { UsageHistory, type UsageChanges } from './usage-history.ts';
 export { UsageSteps } from './usage-steps.ts';
+export { sampleRoutes } from './route-sample.ts';
 export { hostUsage } from './host-usage.ts';
 export { UsageSample, CLUSTER_SERIES_ID } from './usage-sample.ts';
 export { UsageArchiver, type HourlyUsage, type UsageArchive } from './usage-archiver.ts';

@@ -58,6 +58,20 @@ export class UsageSteps {
     });
   }
 
+  /** Adds the known averages of steps with the same length and metrics. A peak becomes the highest known value. */
+  add(others: UsageSteps): void {
+    const offset = (others.first - this.first) * this.#width * LANES;
+    for (let at = 0; at < others.values.length; at += LANES) {
+      const average = others.values[at] ?? Number.NaN;
+      if (average >= 0) {
+        const sum = average + (this.values[at + offset] || 0);
+        const peak = Math.max(sum, others.values[at + 1] || 0, this.values[at + offset + 1] || 0);
+        this.values[at + offset] = sum;
+        this.values[at + offset + 1] = peak;
+      }
+    }
+  }
+
   /** Downsamples to steps that are `factor` times as long. */
   merged(factor: number): UsageSteps {
     if (factor === 1) {
