@@ -1,5 +1,7 @@
 'use client';
 
+import { useMemo } from 'react';
+
 import type {
   CertificateSettingsView,
   CertificateView,
@@ -8,6 +10,7 @@ import type {
   ResponseOf,
 } from '@skep/contract';
 
+import { useRows } from '../live/live.tsx';
 import type { ServiceRow } from '../live/rows.ts';
 import { call } from './call.ts';
 import { usePolling, type PollingResult } from './use-polling.ts';
@@ -52,6 +55,26 @@ export function useDomainsOf(services: readonly ServiceRow[]): Domains {
   const ids = routed.map(({ id }) => id);
   const key = ids.length === 0 ? undefined : JSON.stringify([ids, routed.map(routeLabelsOf)]);
   return usePolling(key, (signal) => fetchDomains(ids, signal), INTERVAL_MS);
+}
+
+const NO_DOMAINS: readonly DomainView[] = [];
+/** A change of the routes reloads them at once. */
+const ADDRESS_INTERVAL_MS = 60_000;
+
+/** Returns the domains of all services by service ID, for lists. It is undefined until they have loaded. */
+export function useDomainsByService(): ((id: string) => readonly DomainView[]) | undefined {
+  const services = useRows('services');
+  const key = useMemo(() => JSON.stringify(services.flatMap(routeLabelsOf)), [services]);
+  const query = usePolling(
+    key === '[]' ? undefined : key,
+    (signal) => call('listDomains', { signal }),
+    ADDRESS_INTERVAL_MS,
+  );
+  const items = key === '[]' ? NO_DOMAINS : query.data?.items;
+  return useMemo(() => {
+    const byService = Map.groupBy(items ?? [], ({ service }) => service?.id);
+    return items && ((id) => byService.get(id) ?? NO_DOMAINS);
+  }, [items]);
 }
 
 export function useCertificates(isEnabled: boolean): PollingResult<readonly CertificateView[]> {

@@ -58,8 +58,10 @@ export function useServiceUsage(id?: string): Usage<ServiceUsage> {
   );
 }
 
-export function useRouteUsage(service: string): Usage<RouteUsage> {
-  return useUsage(`routes ${service}`, (signal) => call('listRouteUsage', { query: { service }, signal }));
+export function useRouteUsage(service?: string): Usage<RouteUsage> {
+  return useUsage(`routes ${service ?? ''}`, (signal) =>
+    call('listRouteUsage', { query: service === undefined ? {} : { service }, signal }),
+  );
 }
 
 export function useAllTaskUsage(isEnabled: boolean): Usage<TaskUsage> {

@@ -1,59 +1,37 @@
 import {
-  BellRing,
-  Box,
+  Activity,
   Boxes,
-  ChartLine,
-  CircleGauge,
-  Cpu,
-  DatabaseBackup,
-  Disc3,
-  FileLock2,
-  FolderKanban,
+  Database,
   Globe,
-  HardDrive,
-  HeartPulse,
   KeyRound,
-  Layers,
-  LayoutGrid,
   Logs,
-  Network,
-  ScrollText,
-  ShieldCheck,
+  Server,
   SlidersHorizontal,
-  Warehouse,
   type LucideIcon,
 } from 'lucide-react';
 
 import type { Permission } from '@skep/contract';
 
-export const SIDEBAR_GROUPS = ['run', 'cluster', 'data', 'monitoring', 'control'] as const;
+export const SIDEBAR_GROUPS = ['project', 'cluster'] as const;
 
-interface SidebarPosition {
+export interface Section {
   readonly group: (typeof SIDEBAR_GROUPS)[number];
   readonly icon: LucideIcon;
+  /** The sidebar shows the section to users with one of these. Its pages stay in the command palette. */
+  readonly permissions?: readonly Permission[];
 }
 
-interface SectionDefinition {
-  readonly label: string;
-  readonly sidebar: SidebarPosition;
-  readonly permission?: Permission;
-  /** The page to open for a user who may not see the first one. */
-  readonly fallback?: string;
-}
-
-/** A section shows its pages as tabs and has one sidebar entry, after those of the pages. They need no project. */
+/** The entries of the sidebar. Each opens the first of its pages that the user may see, and shows the others as tabs. */
 export const SECTIONS = {
-  access: {
-    label: 'shell.entries.access',
-    sidebar: { group: 'control', icon: KeyRound },
-    fallback: 'tokens',
-  },
-  settings: {
-    label: 'shell.entries.settings',
-    sidebar: { group: 'control', icon: SlidersHorizontal },
-    permission: 'cluster.read',
-  },
-} as const satisfies Record<string, SectionDefinition>;
+  applications: { group: 'project', icon: Boxes },
+  domains: { group: 'project', icon: Globe },
+  logs: { group: 'project', icon: Logs },
+  resources: { group: 'project', icon: Database },
+  monitoring: { group: 'project', icon: Activity },
+  infrastructure: { group: 'cluster', icon: Server, permissions: ['node.read'] },
+  access: { group: 'cluster', icon: KeyRound, permissions: ['user.read', 'project.write', 'audit.read'] },
+  settings: { group: 'cluster', icon: SlidersHorizontal },
+} as const satisfies Record<string, Section>;
 
 /** Carries the type of a page's query parameters. It is empty at run time. */
 export interface QueryType<Q> {
@@ -70,9 +48,8 @@ interface PageDefinition {
   readonly query?: QueryType<object>;
   /** Message key. A page with a label is listed in the command palette. */
   readonly label?: string;
-  readonly sidebar?: SidebarPosition;
   readonly section?: keyof typeof SECTIONS;
-  /** The page whose sidebar entry is highlighted while this one is open. */
+  /** The list page to which this one belongs. */
   readonly parent?: string;
   /** Hides the page from the sidebar and the palette for users without this permission. */
   readonly permission?: Permission;
@@ -123,32 +100,20 @@ const BY_NAME = query<NameQuery>();
 export const PAGES = {
   overview: {
     path: '/',
-    label: 'shell.entries.overview',
-    sidebar: { group: 'run', icon: CircleGauge },
+    query: FILTER,
+    label: 'shell.sections.applications',
+    section: 'applications',
     shortcut: 'g o',
   },
-  map: {
-    path: '/map',
-    projects: 'all',
-    query: FILTER,
-    label: 'shell.entries.map',
-    sidebar: { group: 'run', icon: LayoutGrid },
-    permission: 'task.read',
-    shortcut: 'g m',
-  },
-  stacks: {
-    path: '/stacks',
-    label: 'shell.entries.stacks',
-    sidebar: { group: 'run', icon: Layers },
-    shortcut: 'g t',
-  },
-  stack: { path: '/stack', names: ['name'], query: query<StackQuery>(), parent: 'stacks' },
-  newStack: { path: '/stacks/new', names: ['from'], query: query<NewStackQuery>(), parent: 'stacks' },
+  // Redirects to the applications.
+  stacks: { path: '/stacks', parent: 'overview', shortcut: 'g t' },
+  stack: { path: '/stack', names: ['name'], query: query<StackQuery>(), parent: 'overview' },
+  newStack: { path: '/stacks/new', names: ['from'], query: query<NewStackQuery>(), parent: 'overview' },
   services: {
     path: '/services',
     query: FILTER,
     label: 'shell.entries.services',
-    sidebar: { group: 'run', icon: Boxes },
+    section: 'applications',
     shortcut: 'g s',
   },
   service: { path: '/service', names: ['name'], query: BY_NAME, parent: 'services' },
@@ -163,15 +128,8 @@ export const PAGES = {
     path: '/domains',
     query: query<{ q?: string; tab?: string }>(),
     label: 'shell.entries.domains',
-    sidebar: { group: 'run', icon: Globe },
+    section: 'domains',
     permission: 'service.read',
-  },
-  health: {
-    path: '/health',
-    query: FILTER,
-    label: 'health.title',
-    sidebar: { group: 'monitoring', icon: HeartPulse },
-    permission: 'cluster.read',
   },
   logs: {
     path: '/logs',
@@ -179,7 +137,7 @@ export const PAGES = {
     // Comma-separated names.
     query: query<{ services?: string; stacks?: string; nodes?: string }>(),
     label: 'shell.entries.logs',
-    sidebar: { group: 'monitoring', icon: Logs },
+    section: 'logs',
     permission: 'task.logs',
     shortcut: 'g l',
   },
@@ -190,47 +148,19 @@ export const PAGES = {
     query: query<{ service?: string; stack?: string; task?: string; view?: string }>(),
     parent: 'logs',
   },
-  nodes: {
-    path: '/nodes',
-    projects: 'all',
-    label: 'shell.entries.nodes',
-    sidebar: { group: 'cluster', icon: Cpu },
-    shortcut: 'g n',
+  secrets: {
+    path: '/secrets',
+    query: query<{ readonly tab?: string }>(),
+    label: 'shell.entries.secrets',
+    section: 'resources',
+    shortcut: 'g c',
   },
-  // A host that left and joined again is two nodes with one name, so the id is required.
-  node: {
-    path: '/node',
-    projects: 'all',
-    query: query<{ name: string; id: string; tab?: string; dialog?: 'drain' }>(),
-    parent: 'nodes',
-  },
-  addNode: { path: '/nodes/add', projects: 'none', parent: 'nodes' },
-  containers: {
-    path: '/containers',
-    projects: 'all',
-    query: FILTER,
-    label: 'shell.entries.containers',
-    sidebar: { group: 'cluster', icon: Box },
-    permission: 'node.read',
-  },
-  // `node` is an id or a name.
-  container: {
-    path: '/container',
-    projects: 'all',
-    query: query<{ id: string; node: string; tab?: string }>(),
-    parent: 'containers',
-  },
-  networks: {
-    path: '/networks',
-    label: 'shell.entries.networks',
-    sidebar: { group: 'cluster', icon: Network },
-  },
-  network: { path: '/network', names: ['name'], query: query<{ name: string }>(), parent: 'networks' },
+  configs: { path: '/configs', parent: 'secrets' },
   volumes: {
     path: '/volumes',
     query: FILTER,
     label: 'shell.entries.volumes',
-    sidebar: { group: 'data', icon: HardDrive },
+    section: 'resources',
     permission: 'node.read',
   },
   // Without `node`, the page shows all copies of the volume.
@@ -246,12 +176,92 @@ export const PAGES = {
     query: query<{ node?: string | undefined }>(),
     parent: 'volumes',
   },
+  backups: {
+    path: '/settings/backups',
+    label: 'shell.entries.backups',
+    section: 'resources',
+    permission: 'cluster.read',
+  },
+  networks: {
+    path: '/networks',
+    label: 'shell.entries.networks',
+    section: 'resources',
+  },
+  network: { path: '/network', names: ['name'], query: query<{ name: string }>(), parent: 'networks' },
+  health: {
+    path: '/health',
+    query: FILTER,
+    label: 'health.title',
+    section: 'monitoring',
+    permission: 'cluster.read',
+  },
+  events: {
+    path: '/events',
+    query: FILTER,
+    label: 'shell.entries.events',
+    section: 'monitoring',
+    shortcut: 'g e',
+  },
+  usage: {
+    path: '/usage',
+    query: query<{ readonly range?: string }>(),
+    label: 'shell.entries.usage',
+    section: 'monitoring',
+    permission: 'cluster.read',
+  },
+  notifications: {
+    path: '/settings/notifications',
+    projects: 'none',
+    label: 'shell.entries.notifications',
+    section: 'monitoring',
+    permission: 'cluster.read',
+  },
+  nodes: {
+    path: '/nodes',
+    projects: 'all',
+    label: 'shell.entries.nodes',
+    section: 'infrastructure',
+    permission: 'node.read',
+    shortcut: 'g n',
+  },
+  // A host that left and joined again is two nodes with one name, so the id is required.
+  node: {
+    path: '/node',
+    projects: 'all',
+    query: query<{ name: string; id: string; tab?: string; dialog?: 'drain' }>(),
+    parent: 'nodes',
+  },
+  addNode: { path: '/nodes/add', projects: 'none', parent: 'nodes' },
+  map: {
+    path: '/map',
+    projects: 'all',
+    query: FILTER,
+    label: 'shell.entries.map',
+    section: 'infrastructure',
+    permission: 'task.read',
+    shortcut: 'g m',
+  },
+  containers: {
+    path: '/containers',
+    projects: 'all',
+    query: FILTER,
+    label: 'shell.entries.containers',
+    section: 'infrastructure',
+    permission: 'node.read',
+  },
+  // `node` is an id or a name.
+  container: {
+    path: '/container',
+    projects: 'all',
+    query: query<{ id: string; node: string; tab?: string }>(),
+    parent: 'containers',
+  },
   images: {
     path: '/images',
     projects: 'all',
     query: FILTER,
     label: 'shell.entries.images',
-    sidebar: { group: 'cluster', icon: Disc3 },
+    section: 'infrastructure',
     permission: 'node.read',
   },
   registries: {
@@ -260,65 +270,30 @@ export const PAGES = {
     // Opens the login dialog for that registry.
     query: query<{ login?: string }>(),
     label: 'shell.entries.registries',
-    sidebar: { group: 'cluster', icon: Warehouse },
+    section: 'infrastructure',
     permission: 'cluster.read',
   },
-  backups: {
-    path: '/settings/backups',
-    label: 'shell.entries.backups',
-    sidebar: { group: 'data', icon: DatabaseBackup },
-    permission: 'cluster.read',
-  },
-  secrets: {
-    path: '/secrets',
-    query: query<{ readonly tab?: string }>(),
-    label: 'shell.entries.secrets',
-    sidebar: { group: 'data', icon: FileLock2 },
-    shortcut: 'g c',
-  },
-  configs: { path: '/configs', parent: 'secrets' },
-  usage: {
-    path: '/usage',
-    query: query<{ readonly range?: string }>(),
-    label: 'shell.entries.usage',
-    sidebar: { group: 'monitoring', icon: ChartLine },
-    permission: 'cluster.read',
-  },
-  events: {
-    path: '/events',
-    query: FILTER,
-    label: 'shell.entries.events',
-    sidebar: { group: 'monitoring', icon: ScrollText },
-    shortcut: 'g e',
-  },
-  notifications: {
-    path: '/settings/notifications',
-    projects: 'none',
-    label: 'shell.entries.notifications',
-    sidebar: { group: 'monitoring', icon: BellRing },
-    permission: 'cluster.read',
-  },
-  audit: {
-    path: '/audit',
-    label: 'shell.entries.audit',
-    sidebar: { group: 'control', icon: ShieldCheck },
-    permission: 'audit.read',
-  },
+  users: { path: '/access/users', label: 'access.parts.users', section: 'access', permission: 'user.read', projects: 'none' },
   projects: {
     path: '/projects',
     label: 'projects.title',
-    sidebar: { group: 'control', icon: FolderKanban },
+    section: 'access',
     projects: 'none',
   },
   project: { path: '/project', query: query<{ name: string }>(), parent: 'projects', projects: 'none' },
-  users: { path: '/access/users', label: 'access.parts.users', section: 'access', permission: 'user.read' },
-  roles: { path: '/access/roles', label: 'access.parts.roles', section: 'access' },
-  tokens: { path: '/access/tokens', label: 'access.parts.tokens', section: 'access' },
-  dockerClients: { path: '/access/docker', label: 'access.parts.docker', section: 'access' },
-  sso: { path: '/access/sso', label: 'sso.title', section: 'access', permission: 'user.read' },
-  cluster: { path: '/settings/cluster', label: 'settings.parts.cluster', section: 'settings' },
-  managers: { path: '/settings/managers', label: 'settings.parts.managers', section: 'settings' },
-  upgrade: { path: '/settings/upgrade', label: 'settings.parts.upgrade', section: 'settings' },
+  roles: { path: '/access/roles', label: 'access.parts.roles', section: 'access', projects: 'none' },
+  tokens: { path: '/access/tokens', label: 'access.parts.tokens', section: 'access', projects: 'none' },
+  dockerClients: { path: '/access/docker', label: 'access.parts.docker', section: 'access', projects: 'none' },
+  sso: { path: '/access/sso', label: 'sso.title', section: 'access', permission: 'user.read', projects: 'none' },
+  audit: {
+    path: '/audit',
+    label: 'shell.entries.audit',
+    section: 'access',
+    permission: 'audit.read',
+  },
+  cluster: { path: '/settings/cluster', label: 'settings.parts.cluster', section: 'settings', projects: 'none', permission: 'cluster.read' },
+  managers: { path: '/settings/managers', label: 'settings.parts.managers', section: 'settings', projects: 'none', permission: 'cluster.read' },
+  upgrade: { path: '/settings/upgrade', label: 'settings.parts.upgrade', section: 'settings', projects: 'none', permission: 'cluster.read' },
   me: { path: '/me', projects: 'none', label: 'shell.settings', shortcut: 'g ,' },
   login: { path: '/login', query: query<{ next?: string }>(), isPublic: true },
   ssoCallback: { path: '/login/sso', isPublic: true },
@@ -330,11 +305,8 @@ export const PAGES = {
 export type PageName = keyof typeof PAGES;
 export type SectionName = keyof typeof SECTIONS;
 
-/** The message keys in the tables. Translating one type-checks them all. */
-export type Label = Extract<
-  (typeof PAGES)[PageName] | (typeof SECTIONS)[SectionName],
-  { label: string }
->['label'];
+/** The message keys in the table. Translating one type-checks them all. */
+export type Label = Extract<(typeof PAGES)[PageName], { label: string }>['label'];
 
 export interface PageEntry extends PageDefinition {
   readonly name: PageName;
@@ -344,17 +316,5 @@ export interface PageEntry extends PageDefinition {
 
 export const PAGE_LIST: readonly PageEntry[] = (Object.keys(PAGES) as PageName[]).map((name) => ({
   name,
-  ...('section' in PAGES[name] ? { projects: 'none' } : {}),
   ...PAGES[name],
-}));
-
-export interface SectionEntry extends SectionDefinition {
-  readonly name: SectionName;
-  readonly label: Label;
-  readonly fallback?: PageName;
-}
-
-export const SECTION_LIST: readonly SectionEntry[] = (Object.keys(SECTIONS) as SectionName[]).map((name) => ({
-  name,
-  ...SECTIONS[name],
 }));

@@ -30,12 +30,25 @@ export function HealthBadge({ kind, id, observed, className }: HealthBadgeProps)
   return <StateBadge state={withHealth(observed, useHealthOf(kind, id))} className={className} />;
 }
 
+/** Names the service that a finding of a stack is about. */
+function Subject({ finding: { subject } }: { readonly finding: FindingView }) {
+  return subject.kind === 'service' ? (
+    <EntityLink href={routes.service({ name: subject.name })} className="mr-2">
+      {subject.name}
+    </EntityLink>
+  ) : null;
+}
+
 /** Returns the line below a row of a list, or null if the row needs none. */
-export function findingNote(finding: FindingView | undefined, { hasRemedy = false } = {}): ReactNode {
+export function findingNote(
+  finding: FindingView | undefined,
+  { hasRemedy = false, hasSubject = false } = {},
+): ReactNode {
   return finding === undefined || !needsExplanation(finding) ? null : (
     <p data-finding={finding.code} className="flex gap-1.5 text-xs text-muted">
       <span aria-hidden="true">└</span>
       <span className={`min-w-0 break-words text-text ${hasRemedy ? '' : 'sm:truncate'}`}>
+        {hasSubject ? <Subject finding={finding} /> : null}
         {finding.headline} {hasRemedy ? finding.next : null}
       </span>
       <span className="max-sm:hidden">
@@ -59,10 +72,11 @@ interface FindingBannersProps {
   readonly findings: readonly FindingView[];
   readonly actions?: (finding: FindingView) => ReactNode;
   readonly details?: (finding: FindingView) => ReactNode;
+  readonly hasSubject?: boolean;
 }
 
 /** Shows the findings of a detail page with their remedies. */
-export function FindingBanners({ findings, actions, details }: FindingBannersProps) {
+export function FindingBanners({ findings, actions, details, hasSubject = false }: FindingBannersProps) {
   const shown = findings.filter(needsExplanation);
   return (
     <>
@@ -73,9 +87,12 @@ export function FindingBanners({ findings, actions, details }: FindingBannersPro
           tone={SEVERITY_STATES[finding.severity].family}
           actions={actions?.(finding)}
         >
-          <p className="font-semibold break-words">{finding.headline}</p>
-          <p className="text-xs text-muted">
-            <RelTime atMs={finding.sinceMs} />
+          <p className="break-words">
+            {hasSubject ? <Subject finding={finding} /> : null}
+            <span className="font-semibold">{finding.headline}</span>{' '}
+            <span className="ml-1 text-xs text-muted">
+              <RelTime atMs={finding.sinceMs} />
+            </span>
           </p>
           <NextStep why={finding} />
           {details?.(finding)}

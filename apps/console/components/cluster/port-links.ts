@@ -12,7 +12,7 @@ export interface PortLink {
   readonly url: string | undefined;
 }
 
-interface Hosts {
+export interface Hosts {
   /** The host of the console, which is part of the routing mesh. */
   readonly ingress: string;
   /** The address of a node that runs a task. */
@@ -48,7 +48,7 @@ export function portLink(port: Port, hosts: Hosts): PortLink {
   };
 }
 
-/** Returns the address of a port that does not depend on where the tasks run. */
-export function portUrl(port: Port): string | undefined {
-  return portLink(port, { ingress: window.location.hostname, task: undefined }).url;
+/** Returns the hosts as this browser reaches them. Without `task`, a port in host mode has no address. */
+export function consoleHosts(task?: string): Hosts {
+  return { ingress: window.location.hostname, task };
 }

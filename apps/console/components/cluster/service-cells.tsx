@@ -3,12 +3,10 @@
 import { useTranslations } from 'use-intl';
 
 import { formatHost } from '@skep/kernel/host-port';
-import type { ServiceSummary } from '@skep/reasons';
 
 import { splitImage, type ServiceRow } from '../../live/rows.ts';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
-import { SlotBar } from '../../ui/status/slot-bar.tsx';
-import { portUrl, type Port } from './port-links.ts';
+import { consoleHosts, portLink, type Port } from './port-links.ts';
 
 /**
  * Shortens an image reference by eliding the registry host, then the middle. Keeps the tag. A `suffix` that is shown
@@ -45,24 +43,6 @@ export function OnDemand() {
   return <span className="whitespace-nowrap text-muted">{t('onDemand')}</span>;
 }
 
-/** Shows a service's slot bar and its healthy and desired task counts. */
-export function TasksCell({ summary }: { readonly summary: ServiceSummary }) {
-  const t = useTranslations('services');
-  return (
-    <span className="flex items-center gap-2">
-      <SlotBar
-        slots={summary.bar}
-        label={t('tasksOf', { healthy: summary.healthy, desired: summary.desired })}
-        className="w-28 shrink-0"
-      />
-      <span aria-hidden="true" className="whitespace-nowrap figures">
-        {summary.healthy}
-        <span className="text-muted">/{summary.desired}</span>
-      </span>
-    </span>
-  );
-}
-
 interface PortsCellProps {
   readonly service: ServiceRow;
   /** The number of ports shown. The rest appear as a count with a tooltip. */
@@ -83,7 +63,7 @@ export function PortsCell({ service, max = 3 }: PortsCellProps) {
         const published = port.publishedPort ?? 0;
         const key = `${port.hostIp ?? ''}-${String(published)}-${String(port.targetPort)}-${port.protocol}`;
         const text = portText(port);
-        const url = portUrl(port);
+        const { url } = portLink(port, consoleHosts());
         return url !== undefined ? (
           <a key={key} href={url} target="_blank" rel="noreferrer" className="link">
             {text}

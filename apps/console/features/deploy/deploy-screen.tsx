@@ -13,7 +13,7 @@ import { PlanRegion } from '../../components/changes/plan-region.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { toSpec } from '../../edit/service/form-to-spec.ts';
 import { EMPTY_FORM, completeForm, type ServiceForm } from '../../edit/service/service-form.ts';
-import { routes } from '../../navigation/routes.ts';
+import { useCrumbs } from '../../navigation/crumbs.ts';
 import { LazyBoundary, lazyNamed, lazyPanel, usePreload } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Page } from '../../ui/layout/page.tsx';
@@ -57,12 +57,12 @@ export function DeployScreen() {
 /** Shows the form for a new service beside its plan. After the deploy, the progress replaces the plan. */
 function NewServiceScreen() {
   const t = useTranslations('deploy');
-  const s = useTranslations('services');
+  const crumbs = useCrumbs();
   const draft = useUserDraft<ServiceForm>('deploy', EMPTY_FORM);
   const [deployed, setDeployed] = useState<string>();
   usePreload(PANELS);
   return (
-    <Page title={t('title')} crumbs={[{ label: s('title'), href: routes.services() }]} width="reading">
+    <Page title={t('title')} crumbs={crumbs} width="reading">
       {draft.restoredAtMs === undefined ? null : (
         <div className="px-4 pb-4 sm:px-6">
           <RestoredDraft savedAtMs={draft.restoredAtMs} onDiscard={draft.discard} />

@@ -21,7 +21,8 @@ import { prefilledFields } from '../../edit/service/prefill.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import { completeForm, type ServiceForm } from '../../edit/service/service-form.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
-import type { ServiceRow } from '../../live/rows.ts';
+import { stackOf, type ServiceRow } from '../../live/rows.ts';
+import { useCrumbs } from '../../navigation/crumbs.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
@@ -48,10 +49,7 @@ export function EditScreen() {
   const isLoaded = useIsLoaded();
   const services = useRows('services');
   const service = services.find((each) => each.spec.name === name || each.id === name);
-  const crumbs = [
-    { label: s('title'), href: routes.services() },
-    { label: name, href: routes.service({ name }) },
-  ];
+  const crumbs = useCrumbs(stackOf(service?.spec.labels), name);
   return (
     <Page title={t('editTitle', { name })} crumbs={crumbs} width="reading">
       {!isLoaded ? <Loading /> : null}

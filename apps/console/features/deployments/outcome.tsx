@@ -1,14 +1,16 @@
 'use client';
 
 import { useMemo } from 'react';
+import { useTranslations } from 'use-intl';
 
 import { byNewestDeployment, selectCurrentDeployment } from '@skep/model/current-deployment';
-import type { ViewState } from '@skep/reasons';
+import { principalName, type ViewState } from '@skep/reasons';
 
 import { useRows } from '../../live/live.tsx';
 import type { DeploymentRow, StackRow } from '../../live/rows.ts';
 import type { SummarisedService } from '../../live/summaries.ts';
 import { routes } from '../../navigation/routes.ts';
+import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 
@@ -47,15 +49,23 @@ export function useCurrentDeployment(): DeploymentLookup {
   }, [rows]);
 }
 
-/** Shows the result of a deployment, as a link to it in the timeline of its stack. */
-export function OutcomeLink({
-  deployment: { id, stack = '', state },
-}: {
-  readonly deployment: DeploymentRow;
-}) {
+/** Shows the result of a deployment, as a link to it in the timeline of its application, with its time and author. */
+export function DeploymentLine({ deployment }: { readonly deployment: DeploymentRow }) {
+  const t = useTranslations('stacks');
+  const { id, name, stack, state, createdAtMs, by, commit } = deployment;
+  const query = { name: stack ?? name, tab: 'deployments', deployment: id };
   return (
-    <EntityLink href={routes.stack({ name: stack, tab: 'deployments', deployment: id })}>
-      <StateBadge state={outcomeState(state)} />
-    </EntityLink>
+    <span className="flex min-w-0 items-center gap-2">
+      <EntityLink
+        href={stack === undefined ? routes.service(query) : routes.stack(query)}
+        className="no-underline"
+      >
+        <StateBadge state={outcomeState(state)} />
+      </EntityLink>
+      <span className="truncate text-xs text-muted">
+        <RelTime atMs={createdAtMs} />{' '}
+        {commit === undefined ? t('by', { name: principalName(by) }) : `· ${commit.subject}`}
+      </span>
+    </span>
   );
 }

@@ -13,8 +13,9 @@ import { useQuery } from '../../api/use-request.ts';
 import { ChangeLine, FieldName } from '../../components/changes/change-line.tsx';
 import { useRows } from '../../live/live.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
-import { Button } from '../../ui/controls/button.tsx';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
@@ -24,6 +25,7 @@ import { outcomeState } from './outcome.tsx';
 import { Elapsed, Phase } from './phases.tsx';
 
 const PAGE_SIZE = 25;
+const RECENT = 4;
 /** The selection with no open deployment. Without a selection, the newest one is open. */
 const NONE = 'none';
 
@@ -31,13 +33,15 @@ interface TimelineProps {
   /** A stack's name, or a service's ID. */
   readonly of: { readonly stack: string } | { readonly service: string };
   /** Returns the rollback button of a deployment, if it has one. */
-  readonly actionOf: (deployment: DeploymentView, isNewest: boolean) => ReactNode;
+  readonly actionOf?: (deployment: DeploymentView, isNewest: boolean) => ReactNode;
+  /** Shows only the latest ones, all closed, for a panel. */
+  readonly isRecent?: boolean;
 }
 
 /** Lists the deployments of a stack or service, newest first, with the details of one of them. */
-export function DeploymentTimeline({ of, actionOf }: TimelineProps) {
+export function DeploymentTimeline({ of, actionOf, isRecent = false }: TimelineProps) {
   const t = useTranslations('deployments');
-  const [limit, setLimit] = useState(PAGE_SIZE);
+  const [limit, setLimit] = useState(isRecent ? RECENT : PAGE_SIZE);
   const [selected, setSelected] = useQueryState('deployment');
   // The stream has neither changes nor logs, so it only triggers the request.
   const versions = useRows('deployments')
@@ -47,7 +51,8 @@ export function DeploymentTimeline({ of, actionOf }: TimelineProps) {
     call('listDeployments', { query: { ...of, limit }, signal }),
   );
   const items = query.data?.items ?? [];
-  const open = selected === NONE || items.some(({ id }) => id === selected) ? selected : items[0]?.id;
+  const open =
+    isRecent || selected === NONE || items.some(({ id }) => id === selected) ? selected : items[0]?.id;
   return (
     <QueryFrame
       query={query}
@@ -56,23 +61,44 @@ export function DeploymentTimeline({ of, actionOf }: TimelineProps) {
       empty={<Empty title={t('empty')}>{t('emptyText')}</Empty>}
     >
       <InlineProblem error={query.error} padding="px-4 py-3" />
-      <ol aria-label={t('title')} className="divide-y divide-line/60 border-b border-line bg-surface">
+      <ol
+        aria-label={t('title')}
+        className={clsx('divide-y divide-line/60', !isRecent && 'border-b border-line bg-surface')}
+      >
         {items.map((deployment, at) => (
           <Entry
             key={deployment.id}
             deployment={deployment}
             isOpen={deployment.id === open}
             onToggle={() => setSelected(deployment.id === open ? NONE : deployment.id)}
-            action={actionOf(deployment, at === 0)}
+            action={actionOf?.(deployment, at === 0)}
           />
         ))}
       </ol>
-      {query.data?.next === undefined ? null : (
+      {isRecent || query.data?.next === undefined ? null : (
         <div className="px-4 py-3 sm:px-6">
           <Button onClick={() => setLimit(limit + PAGE_SIZE)}>{t('older')}</Button>
         </div>
       )}
     </QueryFrame>
+  );
+}
+
+/** Panel with the latest deployments, and a link to the tab that has all of them. */
+export function RecentDeployments({ of, href }: Pick<TimelineProps, 'of'> & { readonly href: string }) {
+  const t = useTranslations('deployments');
+  return (
+    <Panel
+      title={t('title')}
+      isFlush
+      actions={
+        <LinkButton tone="ghost" href={href}>
+          {t('all')}
+        </LinkButton>
+      }
+    >
+      <DeploymentTimeline of={of} isRecent />
+    </Panel>
   );
 }
 
@@ -88,7 +114,7 @@ function Entry({ deployment, isOpen, onToggle, action }: EntryProps) {
   const { kind, name, revision, state, commit, message, trigger, by, createdAtMs, endedAtMs, phases } =
     deployment;
   return (
-    <li className="px-4 py-2 sm:px-6">
+    <li className="px-4 py-2 sm:px-[var(--edge,1.5rem)]">
       <div className="flex flex-wrap items-center gap-x-4 gap-y-1">
         <button
           type="button"

@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import type { DomainView } from '@skep/contract';
 
 import { messages } from '../../i18n/en.ts';
-import { certificateState, mainUrlOf, proxyState } from './domain-state.ts';
+import { addressesOf } from './addresses.ts';
+import { certificateState, proxyState } from './domain-state.ts';
 
 const ROUTE: DomainView['route'] = {
   name: '',
@@ -43,6 +44,15 @@ test('every translated state has a style, and an unknown state is shown as it is
 });
 
 test('an application opens at its default route, and never at a redirect or a wildcard', () => {
+  const ports = [5432, 80].map((port) => ({
+    publishedPort: port,
+    targetPort: port,
+    protocol: 'tcp',
+    publishMode: 'ingress',
+  }));
+  const hosts = { ingress: 'h1', task: undefined };
+  const mainUrlOf = (domains: DomainView[], services: unknown[] = []) =>
+    addressesOf(services as never[], domains, hosts)[0]?.url;
   const redirect = item({ url: 'https://www.a.test', redirectTo: 'https://a.test' });
   const wildcard = item({ url: undefined });
   const api = item({ url: 'https://api.test', route: { ...ROUTE, name: 'api' } });
@@ -50,4 +60,6 @@ test('an application opens at its default route, and never at a redirect or a wi
   expect(mainUrlOf([redirect, wildcard, api, docs, item({})])).toBe('https://a.test');
   expect(mainUrlOf([redirect, wildcard, api])).toBe('https://api.test');
   expect(mainUrlOf([redirect, wildcard])).toBeUndefined();
+  expect(mainUrlOf([api], [{ endpoint: { ports } }])).toBe('https://api.test');
+  expect(mainUrlOf([wildcard], [{ endpoint: { ports } }])).toBe('http://h1:80');
 });

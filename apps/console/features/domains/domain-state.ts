@@ -76,11 +76,3 @@ export function domainState(subject: SubjectHealth): HealthState {
     subject,
   );
 }
-
-/** Returns the address that opens an application: that of its default route if possible, and one without a path. */
-export function mainUrlOf(domains: readonly DomainView[]): string | undefined {
-  const rank = ({ route, path }: DomainView): number => (route.name === '' ? 0 : 2) + (path === '' ? 0 : 1);
-  return domains
-    .filter(({ url, redirectTo }) => url !== undefined && redirectTo === undefined)
-    .toSorted((a, b) => rank(a) - rank(b))[0]?.url;
-}

@@ -5,10 +5,10 @@ import { useTranslations } from 'use-intl';
 
 import type { DomainView } from '@skep/contract';
 
-import { portUrl } from '../../components/cluster/port-links.ts';
+import { consoleHosts } from '../../components/cluster/port-links.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { ExternalLinkButton, type ButtonTone } from '../../ui/controls/button.tsx';
-import { mainUrlOf } from './domain-state.ts';
+import { addressesOf } from './addresses.ts';
 
 interface OpenLinkProps {
   readonly domains: readonly DomainView[] | undefined;
@@ -20,10 +20,7 @@ interface OpenLinkProps {
 /** Button that opens an application. It is absent if the application has no address. */
 export function OpenLink({ domains, services = [], tone = 'plain' }: OpenLinkProps) {
   const t = useTranslations('domains');
-  const [firstPort] = services
-    .flatMap(({ endpoint }) => endpoint?.ports ?? [])
-    .flatMap((port) => portUrl(port) ?? []);
-  const url = mainUrlOf(domains ?? []) ?? firstPort;
+  const url = addressesOf(services, domains ?? [], consoleHosts())[0]?.url;
   return url === undefined ? null : (
     <ExternalLinkButton href={url} tone={tone} icon={<ExternalLink size={14} strokeWidth={1.75} />}>
       {t('open')}

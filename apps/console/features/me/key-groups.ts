@@ -74,11 +74,8 @@ export const KEY_GROUPS: readonly KeyGroup[] = [
   },
   {
     name: 'stacks',
-    pages: ['/stacks'],
-    keys: [
-      ['n', 'new'],
-      ['e', 'edit'],
-    ],
+    pages: ['/'],
+    keys: [['e', 'edit']],
   },
   {
     name: 'tasks',

@@ -30,6 +30,7 @@ import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useCan } from '../session/session.tsx';
+import { ClusterGauges } from './cluster-gauges.tsx';
 import { HoldBanner } from './hold-banner.tsx';
 import { NodeActions, NodeMenu, RoleName } from './node-actions.tsx';
 import { RebalancePanel } from './rebalance/rebalance-panel.tsx';
@@ -234,6 +235,11 @@ function Nodes() {
       }
     >
       <HoldBanner />
+      {isLoaded ? (
+        <div className="px-4 pb-4 sm:px-6">
+          <ClusterGauges />
+        </div>
+      ) : null}
       <ListScreen isLoaded={isLoaded} list={list} label={t('filter')} example={t('filterHint')}>
         <DataTable
           label={t('title')}

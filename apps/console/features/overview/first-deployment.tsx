@@ -17,7 +17,7 @@ export function FirstDeployment() {
   const sources = useDeploySources();
   const separator = useIsPhone() ? ' \\\n  ' : ' ';
   return (
-    <section className="flex flex-1 flex-col justify-center gap-4 rounded-md border border-line bg-surface p-4 sm:p-6">
+    <section className="flex flex-col gap-4 rounded-md border border-line bg-surface p-4 sm:p-6">
       <div>
         <h2 className="text-md font-semibold">{t('emptyTitle')}</h2>
         <p className="text-muted">{t('emptyText')}</p>

@@ -65,13 +65,7 @@ export function NodeTiles({ nodes }: { readonly nodes: readonly NodeRow[] }) {
   const health = useHealth();
   const rank = ({ id }: NodeRow) => (health.of('node', id).findings.some(isProblem) ? 0 : 1);
   return (
-    <ul
-      className={clsx(
-        '-mr-px grid',
-        nodes.length > 2 && 'min-h-full',
-        nodes.length > SINGLE_COLUMN_MAX ? 'grid-cols-2' : 'grid-cols-1',
-      )}
-    >
+    <ul className={clsx('-mr-px grid', nodes.length > SINGLE_COLUMN_MAX ? 'grid-cols-2' : 'grid-cols-1')}>
       {nodes
         .toSorted((a, b) => rank(a) - rank(b) || (nodeName(a) < nodeName(b) ? -1 : 1))
         .map((node) => (

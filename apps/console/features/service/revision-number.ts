@@ -1,4 +1,7 @@
 import type { ServiceRevisionView } from '@skep/contract';
+import type { ServiceSummary } from '@skep/reasons';
+
+import type { ServiceRow } from '../../live/rows.ts';
 
 /** Returns a revision's display number. Older managers do not send `number`. */
 export function revisionNumber({ number, revision }: ServiceRevisionView): number {
@@ -12,4 +15,17 @@ export function revisionOfTasks(
 ): number | undefined {
   const found = revisions.find(({ revision }) => revision === specVersions[0]);
   return found === undefined || new Set(specVersions).size > 1 ? undefined : revisionNumber(found);
+}
+
+/**
+ * Returns the version of the spec that serves. That is the last good one for as long as one of its tasks runs. It is
+ * undefined if no task is healthy, and for a job.
+ */
+export function liveVersionOf(
+  { specVersion, lastGood }: Pick<ServiceRow, 'specVersion' | 'lastGood'>,
+  { healthy, isJob, slots }: Pick<ServiceSummary, 'healthy' | 'isJob' | 'slots'>,
+): number | undefined {
+  const good = lastGood?.specVersion ?? 0;
+  const hasOldTask = slots.some(({ serving }) => serving !== undefined && serving.specVersion <= good);
+  return healthy === 0 || isJob ? undefined : hasOldTask ? good : specVersion;
 }

@@ -4,22 +4,24 @@ import clsx from 'clsx';
 import { useRouter, useSearchParams } from 'next/navigation';
 import { useTranslations } from 'use-intl';
 
+import { isRollbackRollout, rollbackTarget } from '@skep/model/service-revisions';
 import type { ServiceSummary } from '@skep/reasons';
 
 import { useDomainsOf } from '../../api/use-domains.ts';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { useConnection, useIsLoaded, useRows, useSummary } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
+import { useCrumbs } from '../../navigation/crumbs.ts';
 import { routes } from '../../navigation/routes.ts';
 import { usePreload } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
+import { PageActions } from '../../ui/layout/page-actions.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { ServiceActions, useServiceDialog } from '../services/service-actions.tsx';
+import { ServiceActions, useServiceDialog, useServiceEntries } from '../services/service-actions.tsx';
 import { useServiceShell } from '../services/service-shell.ts';
-import { HeaderActions } from './header-actions.tsx';
 import { OVERVIEW_PANELS, ServiceOverview } from './overview/service-overview.tsx';
 import { ServiceTabBody, useServiceTabs } from './service-tabs.tsx';
 
@@ -40,8 +42,7 @@ function ServiceLookup() {
   const found = useRows('services').find(({ id, spec }) => spec.name === name || id === name);
   const service = useLastKnown(found, name);
   const summary = useSummary(service);
-  const s = useTranslations('services');
-  const crumbs = [{ label: s('title'), href: routes.services() }];
+  const crumbs = useCrumbs();
   if (!isLoaded || service === undefined || summary === undefined) {
     return (
       <AbsentPage
@@ -49,7 +50,7 @@ function ServiceLookup() {
         crumbs={crumbs}
         message={t('unknown', { name })}
         hint={t('unknownText')}
-        back={{ label: t('toList'), href: routes.services() }}
+        back={crumbs[0]}
         logsHref={routes.endedTasks({ service: name })}
       />
     );
@@ -69,6 +70,14 @@ function ServicePage({ service, summary, isGone }: ServicePageProps) {
   const { name } = service.spec;
   const openDialog = useServiceDialog();
   const openShell = useServiceShell();
+  const crumbs = useCrumbs(summary.stack);
+  const { image, scale, edit, pull, restart, rollback, run, remove } = useServiceEntries(service);
+  // A revision that has not proved itself is the likely cause of a problem. A rollback does not fix other causes.
+  const isFailedRelease =
+    service.lastGood !== undefined &&
+    ['bad', 'warn'].includes(summary.state.family) &&
+    !isRollbackRollout(service) &&
+    rollbackTarget(service) !== undefined;
   const router = useRouter();
   const { freshness } = useConnection();
   const domains = useDomainsOf(isGone ? [] : [service]);
@@ -91,9 +100,17 @@ function ServicePage({ service, summary, isGone }: ServicePageProps) {
   return (
     <Page
       title={name}
-      crumbs={[{ label: s('title'), href: routes.services() }]}
+      crumbs={crumbs}
       aside={<StateBadge state={summary.state} />}
-      actions={isGone ? null : <HeaderActions service={service} domains={domains.data} />}
+      actions={
+        isGone ? null : (
+          <PageActions
+            label={s('actionsOf', { name })}
+            primary={isFailedRelease ? rollback : image}
+            entries={[image, edit, scale, restart, rollback, 'line', run, pull, 'line', remove]}
+          />
+        )
+      }
       tabs={<Tabs tabs={tabs} current={tab} label={t('tabsLabel')} />}
     >
       {isGone ? (

@@ -210,7 +210,7 @@ function RemoveDialog({ service, onClose }: DialogProps) {
       act={() => call('removeService', { params: { service: service.id } })}
       onDone={() => {
         if (isServicePage(service, window.location)) {
-          router.push(routes.services());
+          router.push(routes.overview());
         }
       }}
     />

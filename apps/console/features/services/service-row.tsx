@@ -23,15 +23,56 @@ import { runningTask, useServiceShell } from './service-shell.ts';
 
 const ScaleNote = lazyNamed(async () => (await import('./scale-note.tsx')).ScaleNote);
 
-export const RowActions = memo(function RowActions({ row }: { readonly row: SummarisedService }) {
+/** The menu with the actions of a service in a list. */
+export function RowMenu({ row: { service, summary } }: { readonly row: SummarisedService }) {
   const t = useTranslations('services');
   const tasks = useTranslations('tasks');
   const navigate = useNavigate();
   const openShell = useServiceShell();
   const exec = useBlocked('task.exec');
-  const { service, summary } = row;
   const { name } = service.spec;
   const { scale, image, pull, edit, restart, rollback, remove } = useServiceEntries(service);
+  return (
+    <Menu
+      heading={name}
+      trigger={
+        <IconButton label={t('actionsOf', { name })}>
+          <Ellipsis size={16} />
+        </IconButton>
+      }
+      entries={[
+        {
+          key: 'logs',
+          label: t('logs'),
+          shortcut: 'l',
+          icon: <Terminal size={14} />,
+          onSelect: () => navigate(routes.service({ name, tab: 'logs' })),
+        },
+        {
+          key: 'shell',
+          label: t('shell'),
+          shortcut: 'x',
+          icon: <SquareTerminal size={14} />,
+          blocked: runningTask(summary) === undefined ? tasks('shellNeedsRunning') : exec,
+          onSelect: () => openShell(summary),
+        },
+        scale,
+        image,
+        pull,
+        edit,
+        restart,
+        rollback,
+        'line',
+        remove,
+      ]}
+    />
+  );
+}
+
+export const RowActions = memo(function RowActions({ row }: { readonly row: SummarisedService }) {
+  const t = useTranslations('services');
+  const navigate = useNavigate();
+  const { name } = row.service.spec;
   return (
     <>
       <span className="hidden items-center opacity-0 group-focus-within:opacity-100 group-hover:opacity-100 group-focus:opacity-100 md:inline-flex">
@@ -42,39 +83,7 @@ export const RowActions = memo(function RowActions({ row }: { readonly row: Summ
           <Terminal size={14} />
         </IconButton>
       </span>
-      <Menu
-        heading={name}
-        trigger={
-          <IconButton label={t('actionsOf', { name })}>
-            <Ellipsis size={16} />
-          </IconButton>
-        }
-        entries={[
-          {
-            key: 'logs',
-            label: t('logs'),
-            shortcut: 'l',
-            icon: <Terminal size={14} />,
-            onSelect: () => navigate(routes.service({ name, tab: 'logs' })),
-          },
-          {
-            key: 'shell',
-            label: t('shell'),
-            shortcut: 'x',
-            icon: <SquareTerminal size={14} />,
-            blocked: runningTask(summary) === undefined ? tasks('shellNeedsRunning') : exec,
-            onSelect: () => openShell(summary),
-          },
-          scale,
-          image,
-          pull,
-          edit,
-          restart,
-          rollback,
-          'line',
-          remove,
-        ]}
-      />
+      <RowMenu row={row} />
     </>
   );
 });

@@ -7,11 +7,12 @@ import { useTranslations } from 'use-intl';
 import type { ServiceUsage, UsageTrend } from '@skep/contract';
 import { compareSeverity } from '@skep/reasons';
 
+import { useDomainsByService } from '../../api/use-domains.ts';
 import { useTrends } from '../../api/use-trends.ts';
 import { useServiceUsage, type Usage } from '../../api/use-usage.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { findingNote } from '../../components/cluster/findings.tsx';
-import { ImageName, PortsCell } from '../../components/cluster/service-cells.tsx';
+import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { UsedCpus, UsedMemory } from '../../components/cluster/usage-gauges.tsx';
 import { useIsLoaded, useSummaries } from '../../live/live.tsx';
@@ -33,6 +34,7 @@ import { SelectButton } from '../../ui/table/phone-list.tsx';
 import { DeployMenu } from '../deploy/deploy-menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useCan } from '../session/session.tsx';
+import { AddressCell } from './address-cell.tsx';
 import { BulkBar, type BulkAction } from './bulk-bar.tsx';
 import { ScaleProvider, useScaleSteps, useScaleNotices } from './scale/scale-context.tsx';
 import { ScaleAnnouncer, TasksStepper } from './scale/scale-stepper.tsx';
@@ -58,12 +60,13 @@ function useColumns(
   trends: ReadonlyMap<string, UsageTrend>,
 ): readonly Column<SummarisedService>[] {
   const t = useTranslations('services');
+  const domainsOf = useDomainsByService();
   return useMemo(
     () => [
       {
         key: 'state',
         header: t('state'),
-        width: '204px',
+        width: '190px',
         cell: ({ summary }) => <StateBadge state={summary.state} />,
         sort: ({ summary, service }) => stateOrder(summary.state, service.spec.name),
       },
@@ -89,9 +92,9 @@ function useColumns(
       {
         key: 'image',
         header: t('image'),
-        width: '200px',
+        width: '186px',
         hideBelow: 'md',
-        cell: ({ service }) => <ImageName image={service.spec.task.container.image} max={24} />,
+        cell: ({ service }) => <ImageName image={service.spec.task.container.image} max={21} />,
         sort: ({ service }) => service.spec.task.container.image,
       },
       {
@@ -128,11 +131,11 @@ function useColumns(
         sort: ({ service }) => usage.of(service.id)?.usage?.memoryUsedBytes ?? -1,
       },
       {
-        key: 'ports',
-        header: t('ports'),
-        width: '132px',
+        key: 'address',
+        header: t('address'),
+        width: '160px',
         hideBelow: 'lg',
-        cell: ({ service }) => <PortsCell service={service} max={1} />,
+        cell: ({ service }) => <AddressCell services={[service]} domainsOf={domainsOf} />,
       },
       {
         key: 'updated',
@@ -143,7 +146,7 @@ function useColumns(
         sort: ({ service }) => service.updatedAtMs,
       },
     ],
-    [t, usage, trends],
+    [t, usage, trends, domainsOf],
   );
 }
 

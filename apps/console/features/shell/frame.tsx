@@ -23,6 +23,7 @@ import { Header } from './header.tsx';
 import { Navigation } from './navigation.tsx';
 import { BottomBar } from './phone-bar.tsx';
 import { ProjectGate } from './project-gate.tsx';
+import { SectionTabs } from './section-tabs.tsx';
 import { SystemBars } from './system-bars.tsx';
 
 const Dock = lazyNamed(async () => (await import('../dock/dock.tsx')).Dock);
@@ -137,6 +138,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
       <div className="flex min-h-0 min-w-0 flex-1 flex-col">
         <Header />
         <SystemBars />
+        <SectionTabs />
         <main
           id="content"
           tabIndex={-1}

@@ -1,7 +1,7 @@
 'use client';
 
 import clsx from 'clsx';
-import { Contrast, LogOut, Settings2, UserRound } from 'lucide-react';
+import { Contrast, KeyRound, LogOut, Settings2, UserRound } from 'lucide-react';
 import { useRouter } from 'next/navigation';
 import { useFormatter, useTranslations } from 'use-intl';
 
@@ -102,6 +102,7 @@ export function Header() {
 
 function UserMenu() {
   const t = useTranslations('shell');
+  const access = useTranslations('access');
   const me = useMe();
   const router = useRouter();
   const { signedOut } = useSession();
@@ -134,6 +135,12 @@ function UserMenu() {
           onSelect: () => {
             router.push(routes.me());
           },
+        },
+        {
+          key: 'tokens',
+          label: access('parts.tokens'),
+          icon: <KeyRound size={16} strokeWidth={1.75} />,
+          onSelect: () => router.push(routes.tokens()),
         },
         'line',
         {

@@ -10,7 +10,7 @@ import { useTranslations } from 'use-intl';
 import { useIsLoaded } from '../../live/live.tsx';
 import { SIDEBAR_GROUPS } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
-import { sidebarEntries, type SidebarEntry } from '../../navigation/sidebar.ts';
+import { sectionAt, sidebarEntries, type SidebarEntry } from '../../navigation/sidebar.ts';
 import { useIsWide } from '../../ui/browser/media.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
@@ -26,7 +26,7 @@ export function useEntries(): readonly SidebarEntry[] {
 
 const PREFETCH_DELAY_MS = 2_000;
 
-/** Returns whether the links may prefetch their pages. That takes about 100 requests, so the current page loads first. */
+/** Returns whether the links may prefetch their pages. That takes dozens of requests, so the current page loads first. */
 function useCanPrefetch(): boolean {
   const isLoaded = useIsLoaded();
   const [canPrefetch, setCanPrefetch] = useState(false);
@@ -41,7 +41,7 @@ function useCanPrefetch(): boolean {
 
 export const Navigation = memo(function Navigation() {
   const t = useTranslations('shell');
-  const pathname = usePathname();
+  const current = sectionAt(usePathname());
   const entries = useEntries();
   const { navigation } = usePreferences();
   const isWide = useIsWide();
@@ -66,8 +66,8 @@ export const Navigation = memo(function Navigation() {
         <Logo size={22} />
         <span className={clsx('text-md font-semibold tracking-[-0.01em]', isRail && 'sr-only')}>Skep</span>
       </Link>
-      <div className="flex-1 space-y-3 overflow-y-auto px-2 py-2">
-        {SIDEBAR_GROUPS.map((group) => (
+      <div className="flex-1 space-y-4 overflow-y-auto px-2 py-2">
+        {SIDEBAR_GROUPS.filter((group) => entries.some((entry) => entry.group === group)).map((group) => (
           <section key={group} aria-labelledby={`nav-${group}`}>
             <h2
               id={`nav-${group}`}
@@ -82,7 +82,7 @@ export const Navigation = memo(function Navigation() {
                   <NavigationEntry
                     key={entry.key}
                     entry={entry}
-                    isCurrent={entry.paths.includes(pathname)}
+                    isCurrent={entry.key === current}
                     isRail={isRail}
                     canPrefetch={canPrefetch}
                   />
@@ -119,14 +119,14 @@ interface NavigationEntryProps {
 function NavigationEntry({ entry, isCurrent, isRail, canPrefetch }: NavigationEntryProps) {
   const t = useTranslations();
   const Icon = entry.icon;
-  const label = t(entry.label);
+  const label = t(`shell.sections.${entry.key}`);
   const link = (
     <Link
       href={entry.href}
       prefetch={canPrefetch ? 'auto' : false}
       aria-current={isCurrent ? 'page' : undefined}
       className={clsx(
-        'relative flex h-7 items-center gap-2.5 rounded-sm px-2 font-medium comfortable:h-8 focus-visible:outline-offset-[-2px]',
+        'relative flex h-8 items-center gap-2.5 rounded-sm px-2 font-medium focus-visible:outline-offset-[-2px]',
         isCurrent
           ? 'bg-raised text-text before:absolute before:inset-y-1.5 before:-left-2 before:w-0.5 before:rounded-full before:bg-accent'
           : 'text-muted hover:bg-raised hover:text-text',
@@ -135,7 +135,7 @@ function NavigationEntry({ entry, isCurrent, isRail, canPrefetch }: NavigationEn
     >
       <Icon size={16} strokeWidth={1.75} aria-hidden="true" className="shrink-0" />
       <span className={clsx('min-w-0 flex-1 truncate', isRail && 'sr-only')}>{label}</span>
-      <ProblemCount entry={entry.key} className={clsx(isRail && 'absolute top-0 right-0')} />
+      <ProblemCount pages={entry.pages} className={clsx(isRail && 'absolute top-0 right-0')} />
     </Link>
   );
   return (

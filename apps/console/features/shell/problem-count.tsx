@@ -7,11 +7,11 @@ import type { FindingView } from '@skep/contract';
 
 import { isProblem, SEVERITY_STATES, type Health } from '../../live/health.ts';
 import { useHealth } from '../../live/use-health.ts';
-import type { EntryKey } from '../../navigation/sidebar.ts';
+import type { PageEntry, PageName } from '../../navigation/pages.ts';
 import { FAMILY_FILL, StateGlyph } from '../../ui/status/state-glyph.tsx';
 
-const KINDS: Partial<Record<EntryKey, string>> = {
-  stacks: 'stack',
+const KINDS: Partial<Record<PageName, string>> = {
+  overview: 'stack',
   services: 'service',
   domains: 'domain',
   nodes: 'node',
@@ -20,31 +20,32 @@ const KINDS: Partial<Record<EntryKey, string>> = {
   notifications: 'channel',
 };
 
-/** Returns the worst problem of each object that an entry lists. The Health page lists the problems themselves. */
-function problemsOf(entry: EntryKey, { findings, subjects }: Health): FindingView[] {
-  const kind = KINDS[entry];
+/** Returns the worst problem of each object that a page lists. The Health page lists the problems themselves. */
+function problemsOf(page: PageName, { findings, subjects }: Health): FindingView[] {
+  const kind = KINDS[page];
   if (kind === undefined) {
-    return entry === 'health' ? findings.filter(isProblem) : [];
+    return page === 'health' ? findings.filter(isProblem) : [];
   }
   return [...subjects]
     .filter(([key]) => key.startsWith(`${kind}/`))
     .flatMap(([, subject]) => subject.findings.find(isProblem) ?? []);
 }
 
-/** Shows the number of problems next to an entry of the navigation. */
-export function ProblemCount({
-  entry,
-  className = '',
-}: {
-  readonly entry: EntryKey;
+interface ProblemCountProps {
+  readonly pages: readonly Pick<PageEntry, 'name'>[];
   readonly className?: string;
-}) {
+}
+
+/** Shows the number of problems on some pages, next to their entry in the navigation. */
+export function ProblemCount({ pages, className = '' }: ProblemCountProps) {
   const t = useTranslations('shell');
   const health = useHealth();
-  const problems = problemsOf(entry, health);
+  // A stack has the problems of its services, and the Health page has all of them.
+  const ids = new Set(pages.flatMap(({ name }) => problemsOf(name, health)).map(({ id }) => id));
+  const problems = health.findings.filter(({ id }) => ids.has(id));
   const [worst] = problems;
   if (worst === undefined) {
-    return entry === 'health' && health.status !== 'current' ? (
+    return pages.some(({ name }) => name === 'health') && health.status !== 'current' ? (
       <StateGlyph glyph="unknown" family="wait" className={className} />
     ) : null;
   }

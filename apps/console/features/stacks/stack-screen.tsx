@@ -1,32 +1,24 @@
 'use client';
 
-import { principalName } from '@skep/reasons';
-import { FilePen, Trash2 } from 'lucide-react';
-import { useRouter, useSearchParams } from 'next/navigation';
+import { useSearchParams } from 'next/navigation';
 import { useTranslations } from 'use-intl';
 
-import { useSyncedCall } from '../../api/call.ts';
 import { useDomainsOf } from '../../api/use-domains.ts';
 import { AbsentPage } from '../../components/cluster/absent.tsx';
 import { useIsLoaded } from '../../live/live.tsx';
+import { useCrumbs } from '../../navigation/crumbs.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed, lazyPanel, usePreload } from '../../ui/browser/lazy.tsx';
-import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
-import { RelTime } from '../../ui/format/quantity.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { OpenLink } from '../domains/open-link.tsx';
-import { useBlocked } from '../session/blocked.ts';
 import { DriftBadge } from './drift-badge.tsx';
-import { MoveButton } from './move/move-button.tsx';
 import { useStackMove, type StackMove } from './move/use-stack-move.ts';
-import { StackStopButton } from './stack-stop-button.tsx';
+import { StackActions } from './stack-actions.tsx';
 import { StackBackups, StackTabBody, useStackTabs } from './stack-tabs.tsx';
-import { useStacks, type StackSummary } from './stacks-screen.tsx';
 import { useStackDrift } from './use-stack-drift.ts';
+import { useStacks, type StackSummary } from './use-stacks.ts';
 
 const MoveStatus = lazyNamed(async () => (await import('./move/move-status.tsx')).MoveStatus);
 const StackOverview = lazyPanel(async () => (await import('./overview/stack-overview.tsx')).StackOverview);
@@ -42,7 +34,7 @@ export function StackScreen() {
   usePreload(PANELS);
   const summary = useStacks().find((each) => each.name === name);
   const move = useStackMove(name);
-  const crumbs = [{ label: t('title'), href: routes.stacks() }];
+  const crumbs = useCrumbs();
   // The live store loses the stack before the next poll reports that the move has completed.
   if (summary === undefined && move.isFollowed && move.item?.error === undefined) {
     return (
@@ -80,7 +72,7 @@ export function StackScreen() {
         crumbs={crumbs}
         message={t('unknown', { name })}
         hint={t('unknownText')}
-        back={{ label: t('toList'), href: routes.stacks() }}
+        back={crumbs[0]}
         logsHref={routes.endedTasks({ stack: name })}
       />
     );
@@ -105,64 +97,23 @@ interface StackPageProps {
 
 function StackPage({ summary, move }: StackPageProps) {
   const t = useTranslations('stacks');
-  const c = useTranslations('common');
-  const shell = useTranslations('shell');
-  const router = useRouter();
-  const syncedCall = useSyncedCall();
-  const blocked = useBlocked('stack.write');
-  const { name, stack } = summary;
+  const crumbs = useCrumbs();
+  const { name } = summary;
   const services = summary.services.map(({ service }) => service);
   const domains = useDomainsOf(services);
   const drift = useStackDrift(summary);
   const { tab, tabs } = useStackTabs(summary);
-  const removal = useConfirmation(() => ({
-    title: t('removeTitle', { name }),
-    text: t('removeText', { count: summary.services.length }),
-    typeName: name,
-    command: `swarm stack rm ${name}`,
-    act: async () => {
-      await syncedCall('removeStack', { params: { stack: name } });
-      router.push(routes.stacks());
-    },
-  }));
   return (
     <Page
       title={name}
-      crumbs={[{ label: t('title'), href: routes.stacks() }]}
+      crumbs={crumbs}
       aside={
         <span className="flex flex-wrap items-center gap-x-4 gap-y-1">
           <StateBadge state={summary.state} />
           {drift.status === 'drifted' ? <DriftBadge /> : null}
-          {stack === undefined ? null : (
-            <span className="text-muted">
-              <code className="text-text">#{stack.revision}</code> · <RelTime atMs={stack.updatedAtMs} />{' '}
-              {t('by', { name: principalName(stack.deployedBy) })}
-            </span>
-          )}
         </span>
       }
-      actions={
-        <>
-          <OpenLink domains={domains.data} services={services} />
-          <LinkButton href={routes.logs({ stacks: name })}>{shell('entries.logs')}</LinkButton>
-          <LinkButton href={routes.newStack({ from: name })} icon={<FilePen size={14} strokeWidth={1.75} />}>
-            {t('edit')}
-          </LinkButton>
-          {move.isOffered ? <MoveButton stack={name} move={move} /> : null}
-          <StackStopButton summary={summary} />
-          <Button
-            tone="danger"
-            className="max-sm:grow-0!"
-            icon={<Trash2 size={14} strokeWidth={1.75} />}
-            blocked={blocked}
-            onClick={() => {
-              removal.open();
-            }}
-          >
-            <span className="max-sm:sr-only">{c('remove')}</span>
-          </Button>
-        </>
-      }
+      actions={<StackActions summary={summary} move={move} />}
       tabs={
         <>
           <VisibleMove move={move} />
@@ -176,7 +127,6 @@ function StackPage({ summary, move }: StackPageProps) {
         drift={drift}
         overview={<StackOverview key={name} summary={summary} domains={domains} drift={drift} />}
       />
-      {removal.dialog}
     </Page>
   );
 }

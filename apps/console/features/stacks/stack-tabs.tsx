@@ -8,8 +8,8 @@ import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import type { Tab } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
-import type { StackSummary } from './stacks-screen.tsx';
 import type { StackDriftState } from './use-stack-drift.ts';
+import type { StackSummary } from './use-stacks.ts';
 
 export const StackBackups = lazyNamed(
   async () => (await import('../backups/stack-backups.tsx')).StackBackups,

@@ -11,7 +11,7 @@ import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { driftedObjects } from './drift.ts';
-import type { StackSummary } from './stacks-screen.tsx';
+import type { StackSummary } from './use-stacks.ts';
 
 export type StackDriftState =
   | { readonly status: 'checking' }

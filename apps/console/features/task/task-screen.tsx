@@ -10,8 +10,9 @@ import { isEnded } from '@skep/reasons';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { sendDockRequest } from '../../components/dock/dock-requests.ts';
 import { useIsLoaded, useRemovedRow, useRow, useRows, useTasksOf } from '../../live/live.tsx';
-import { shellName, taskName, type TaskRow } from '../../live/rows.ts';
+import { shellName, stackOf, taskName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
+import { useCrumbs } from '../../navigation/crumbs.ts';
 import { routes, slotQuery, taskHref } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { replaceQuery } from '../../ui/browser/query-state.ts';
@@ -115,7 +116,6 @@ interface TaskPageProps {
 
 function TaskPage({ task, isGone, tab, children }: TaskPageProps) {
   const t = useTranslations('task');
-  const s = useTranslations('services');
   const node = useRow('nodes', task.nodeId);
   const name = taskName(task, node);
   const stateOf = useTaskState();
@@ -126,13 +126,11 @@ function TaskPage({ task, isGone, tab, children }: TaskPageProps) {
       }
     },
   });
+  const crumbs = useCrumbs(stackOf(useRow('services', task.serviceId)?.spec.labels), task.serviceName);
   return (
     <Page
       title={name}
-      crumbs={[
-        { label: s('title'), href: routes.services() },
-        { label: task.serviceName, href: routes.service({ name: task.serviceName }) },
-      ]}
+      crumbs={crumbs}
       aside={<StateBadge state={stateOf(task, node)} />}
       actions={
         isEnded(task) ? null : (

@@ -1,5 +1,4 @@
-import type { Page } from '@playwright/test';
-
+import { deploySite } from './applications.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
 
 test.beforeEach(async ({ context, manager, page }) => {
@@ -7,44 +6,39 @@ test.beforeEach(async ({ context, manager, page }) => {
   await page.setViewportSize({ width: 1440, height: 900 });
 });
 
-async function expectOneScreen(page: Page): Promise<void> {
-  await expect(page.locator('figure canvas')).toHaveCount(2);
-  await expect(
-    page.getByRole('group', { name: 'Recent events' }).getByRole('listitem').first(),
-  ).toBeVisible();
-  expect(await page.locator('main').evaluate((main) => main.scrollHeight - main.clientHeight)).toBe(0);
-}
+test.describe('with problems', () => {
+  test.use({ scenario: 'trouble' });
 
-test.describe('with usage history', () => {
-  test.use({ hasPast: true });
-
-  test('the overview fits one screen with 0, 5 and 50 problems', async ({ page, manager }) => {
+  test('the home page shows each problem once, and failing applications first', async ({ page }) => {
     await openLive(page, '/');
-    await expect(page.locator('h1 [data-glyph]')).toHaveClass(/text-ok/);
-    await expectOneScreen(page);
-    await expect(page.getByRole('link', { name: 'Cluster settings' })).toBeInViewport({ ratio: 1 });
-    const problems = page.getByRole('group', { name: 'Needs attention' }).getByRole('listitem');
-    for (const [from, to] of [
-      [0, 5],
-      [5, 50],
-    ] as const) {
-      manager.world.createServices(
-        Array.from({ length: to - from }, (_, index) => ({
-          name: `gpu${String(from + index)}`,
-          task: { container: { image: 'train:1' }, placement: { constraints: ['node.labels.gpu==true'] } },
-          mode: { type: 'replicated', replicas: 1 },
-        })),
-      );
-      manager.world.pass(1_000);
-      await expect(problems).toHaveCount(to);
-      await expect(problems.nth(4)).toBeInViewport({ ratio: 0.9 });
-      await expectOneScreen(page);
-    }
     await expect(page.locator('h1 [data-glyph]')).toHaveClass(/text-bad/);
-    // The age is not part of the reason.
-    await expect(problems.first().locator('time')).toBeVisible();
-    await expect(problems.first().locator('p time')).toHaveCount(0);
+    const rows = page.locator('tr[data-row]');
+    await expect(rows.first()).toContainText('gpu_trainer');
+    await expect(rows.nth(4)).toBeInViewport();
+    await expect(page.locator('main [data-finding]').filter({ hasText: 'No suitable node' })).toHaveCount(1);
+    const others = page.locator('li[data-finding]');
+    await expect(others).toContainText(['Node worker-4 is down.', 'Backups']);
+    await expect(others.filter({ hasText: 'Crash loop' })).toHaveCount(0);
   });
+});
+
+test('the address of the stack list opens the applications with its filter', async ({ page }) => {
+  await openLive(page, '/stacks?q=service:shop_api');
+  await expect(page).toHaveURL('/?q=service%3Ashop_api');
+  await expect(page.locator('tr[data-row]')).toHaveText([/^shop4 services/]);
+});
+
+test('the sidebar has eight entries, and the other pages are tabs', async ({ page }) => {
+  await openLive(page, '/');
+  const sidebar = page.getByRole('navigation', { name: 'Main navigation' });
+  await expect(sidebar.getByRole('listitem')).toHaveCount(8);
+  await sidebar.getByRole('link', { name: 'Infrastructure' }).click();
+  await page
+    .getByRole('navigation', { name: 'Infrastructure' })
+    .getByRole('link', { name: 'Images' })
+    .click();
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Images');
+  await expect(sidebar.locator('[aria-current]')).toHaveText('Infrastructure');
 });
 
 test.describe('without services', () => {
@@ -57,6 +51,31 @@ test.describe('without services', () => {
     expect(await command.evaluate((code) => code.scrollWidth - code.clientWidth)).toBe(0);
     await page.getByRole('link', { name: /^Git repository/ }).click();
     await expect(page).toHaveURL('/stacks/new?way=git');
+  });
+
+  test('a row has the address, health, traffic and last deployment of a stack', async ({
+    page,
+    manager,
+    faults,
+  }) => {
+    await deploySite(manager, 'shop/web:1');
+    await openLive(page, '/');
+    const cells = page.locator('tr[data-row]').getByRole('cell');
+    await expect(cells).toContainText([
+      'shop2 services',
+      /./,
+      'shop.test',
+      /\d+ req\/s.+% errors/,
+      '3/3',
+      /Live.+by admin/,
+    ]);
+    await expect(cells.getByRole('link', { name: /^shop\.test/ })).toHaveAttribute(
+      'href',
+      'https://shop.test',
+    );
+    await cells.getByRole('link', { name: 'Live' }).click();
+    await expect(page).toHaveURL(/\/stack\?name=shop&tab=deployments&deployment=/);
+    expect(faults).toEqual([]);
   });
 
   test('an address of 0.2.0 with a time range opens the Metrics page', async ({ page }) => {

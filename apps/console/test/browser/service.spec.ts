@@ -1,3 +1,4 @@
+import { deploySite } from './applications.ts';
 import { axeViolations } from './axe.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
 
@@ -19,7 +20,7 @@ test.beforeEach(async ({ context, manager }) => {
   manager.world.pass(10_000);
 });
 
-test('the first screen has the link, revision, usage, logs and volumes', async ({
+test('the first screen has the address, the deployments, logs and volumes', async ({
   page,
   manager,
   faults,
@@ -30,10 +31,32 @@ test('the first screen has the link, revision, usage, logs and volumes', async (
   await openLive(page, '/service?name=api');
   await expect(page.getByRole('link', { name: /:8080/ })).toHaveAttribute('href', /^http:.+:8080$/);
   await expect(page.getByText(/^Deployed by/)).toBeInViewport();
-  await expect(page.getByRole('heading', { name: 'Memory usage' })).toBeInViewport();
+  await expect(page.getByRole('heading', { name: 'Deployments' })).toBeInViewport();
   await expect(page.getByRole('region', { name: 'Recent logs' })).toBeInViewport();
   await expect(page.getByRole('listitem').filter({ hasText: 'uploads' })).toContainText('No backup');
   expect(faults).toEqual([]);
+});
+
+test('a service with a domain leads with its address and traffic, and names its stack', async ({
+  page,
+  manager,
+}) => {
+  await deploySite(manager, 'shop/web:1');
+  await openLive(page, '/service?name=shop_web');
+  await expect(page.getByRole('navigation', { name: 'Breadcrumb' }).getByRole('link')).toHaveText([
+    'Applications',
+    'shop',
+  ]);
+  await expect(page.getByRole('definition').first()).toContainText('shop.test');
+  await expect(page.locator('main').getByRole('heading')).toContainText([
+    /Requests/,
+    /rror/,
+    /Latency/,
+    'Deployments',
+    'CPU',
+  ]);
+  await expect(page.getByRole('heading', { name: /Latency/ })).toBeInViewport();
+  await expect(page.locator('main header').first().getByRole('button')).toHaveText(['Deploy new image', '']);
 });
 
 test('a failed update shows what still runs, explains the failure once and offers a rollback', async ({
@@ -47,7 +70,8 @@ test('a failed update shows what still runs, explains the failure once and offer
   manager.world.pass(10_000);
   await openLive(page, '/service?name=api');
   const rollout = page.getByRole('region', { name: 'Update', exact: true });
-  await expect(rollout.getByRole('button', { name: 'Roll back' })).toHaveClass(/bg-accent/);
+  await expect(page.locator('main button.bg-accent')).toHaveText('Roll back');
+  await expect(page.getByText('Live deployment').locator('..')).toContainText('#1');
   await expect(rollout.getByRole('button', { name: 'Resume' })).not.toHaveClass(/bg-accent/);
   await expect(rollout).toContainText('Revision 1 · 4 tasks');
   await expect(page.getByRole('listitem').filter({ hasText: 'Replacement' })).toContainText(
@@ -55,7 +79,7 @@ test('a failed update shows what still runs, explains the failure once and offer
   );
   await expect(page.getByText('No task runs this image')).toBeVisible();
   await expect(page.getByText('4 tasks run shop/api:1')).toBeVisible();
-  const cause = await page.locator('[data-finding] p.font-semibold').innerText();
+  const cause = await page.locator('[data-finding] span.font-semibold').innerText();
   await expect(page.getByRole('main').getByText(cause)).toHaveCount(1);
   expect(await axeViolations(page)).toEqual([]);
 });

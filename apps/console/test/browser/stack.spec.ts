@@ -1,31 +1,22 @@
+import { deploySite } from './applications.ts';
 import { axeViolations } from './axe.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
 
 test.use({ scenario: 'empty' });
 
-const source = `services:
-  web:
-    image: shop/web:1.18.0
-    deploy: { labels: { skep.domain: shop.test, skep.domain.port: "8080" } }
-    depends_on: [db]
-  db:
-    image: postgres:18
-    volumes: [data:/data]
-volumes: { data: {} }
-`;
-
 test('the stack page shows dependencies, events and drift', async ({ context, page, manager, faults }) => {
   await signIn(context, manager);
-  await manager.admin.call('deployStack', { params: { stack: 'shop' }, body: { source } });
+  await deploySite(manager, 'shop/web:1');
   await openLive(page, '/stack?name=shop');
-  const diagram = page.getByRole('list', { name: 'Architecture' });
+  const diagram = page.getByRole('list', { name: 'Services' });
   await expect(diagram.getByRole('link')).toHaveText(['web', /^shop\.test/, 'db', 'Volume data']);
   await expect(diagram).toContainText('Starts after db has started.');
   await expect(page.getByText(/stack shop.* deployed|deployed.* stack shop/i)).toBeVisible();
-  await expect(page.getByRole('definition').filter({ hasText: 'None' })).toBeVisible();
+  await expect(page.getByText('Drift: None')).toBeVisible();
+  await expect(page.getByRole('link', { name: 'db', exact: true })).toHaveCount(1);
 
   await manager.admin.call('scaleService', { params: { service: 'shop_web' }, body: { replicas: 3 } });
-  await expect(page.getByRole('row').filter({ hasText: 'Drifted' })).toContainText('web');
+  await expect(diagram.locator('> li').filter({ hasText: 'Drifted' })).toContainText('web');
   await expect(page.locator('main header').getByText('Drifted')).toBeVisible();
   expect(await axeViolations(page)).toEqual([]);
   await page.getByRole('button', { name: 'Actions for shop_db' }).click();
@@ -33,10 +24,34 @@ test('the stack page shows dependencies, events and drift', async ({ context, pa
   await expect(page.getByRole('dialog')).toContainText('shop_db');
   await page.keyboard.press('Escape');
 
-  await page.getByRole('link', { name: 'Edit and redeploy' }).click();
+  await page.getByRole('button', { name: 'Edit and redeploy' }).click();
   const kept = page.getByRole('table').filter({ hasText: 'Running (kept)' });
   await expect(kept.getByRole('columnheader')).toHaveText(['Field', 'Running (kept)', 'In the file']);
-  await expect(kept.getByRole('cell')).toHaveText(['3', '1']);
+  await expect(kept.getByRole('cell')).toHaveText(['3', '2']);
   await expect(page.locator('del')).toHaveCount(0);
   expect(faults).toEqual([]);
+});
+
+test('after a failed deployment, the cause and the rollback come first', async ({
+  context,
+  page,
+  manager,
+}) => {
+  await signIn(context, manager);
+  await deploySite(manager, 'shop/web:1');
+  await deploySite(manager, 'crash/web:2');
+  await openLive(page, '/stack?name=shop');
+  const cause = page.locator('main div[data-finding]').first();
+  await expect(cause).toContainText('shop_web');
+  await expect(cause.getByText('unknown key "prot"')).toBeInViewport();
+  await expect(cause).not.toContainText('swarm ');
+  await expect(page.locator('main header').first().getByRole('button')).toHaveText([
+    'Roll back to revision 1',
+    '',
+  ]);
+  expect(await axeViolations(page)).toEqual([]);
+  await page.getByRole('button', { name: 'Roll back to revision 1' }).click();
+  await expect(page.getByRole('dialog')).toContainText('shop/web:1');
+  await page.getByRole('dialog').getByRole('button', { name: 'Roll back to revision 1' }).click();
+  await expect.poll(() => manager.world.service('shop_web')?.spec.task.container.image).toBe('shop/web:1');
 });

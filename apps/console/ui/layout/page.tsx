@@ -93,6 +93,7 @@ export interface Tab {
   readonly label: string;
   readonly href: string;
   readonly count?: number;
+  readonly badge?: ReactNode;
 }
 
 /** Shows the tabs of a detail page. They are links, so each has a URL and a history entry. */
@@ -125,6 +126,7 @@ export function Tabs({
           >
             {tab.label}
             {tab.count === undefined ? null : <span className="text-xs text-muted figures">{tab.count}</span>}
+            {tab.badge}
           </Link>
         ))}
       </nav>

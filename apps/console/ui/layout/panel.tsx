@@ -78,7 +78,7 @@ export function Banner({ tone, children, actions, role, finding }: BannerProps) 
       <StateGlyph glyph={BANNER_GLYPHS[tone]} family={tone} className="mt-1" />
       <div className="min-w-0 flex-1 max-sm:basis-4/5">{children}</div>
       {actions === undefined ? null : (
-        <div className="flex shrink-0 flex-wrap gap-2 max-sm:ml-6 max-sm:shrink sm:-my-1 sm:comfortable:-my-1.5">
+        <div className="flex shrink-0 flex-wrap gap-2 empty:hidden max-sm:ml-6 max-sm:shrink sm:-my-1 sm:comfortable:-my-1.5">
           {actions}
         </div>
       )}

@@ -1,5 +1,5 @@
-import { StacksScreen } from '../../../features/stacks/stacks-screen.tsx';
+import { StacksRedirect } from '../../../features/overview/redirects.ts';
 
 export default function StacksPage() {
-  return <StacksScreen />;
+  return <StacksRedirect />;
 }

@@ -110,11 +110,11 @@ function SlotLine({ row: { task, attempt, history }, culprit }: SlotLineProps) {
       </span>
       {attempt === undefined ? null : (
         <p className="col-span-full text-xs text-muted">
+          <span aria-hidden="true">└ </span>
           <EntityLink
             href={taskHref(attempt)}
             className="inline-flex min-h-6 items-center gap-2 font-normal!"
           >
-            <span aria-hidden="true">└</span>
             {t('replacement')}
             <StateBadge state={taskState(attempt)} />
           </EntityLink>

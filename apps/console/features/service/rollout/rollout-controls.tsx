@@ -33,7 +33,6 @@ export function RolloutControls({ service, report }: RolloutControlsProps) {
     <span className="flex flex-wrap items-center gap-2 max-sm:basis-full max-sm:*:grow">
       {rollbackTarget(service) === undefined || !isUpdate ? null : (
         <Button
-          tone={isRisky ? 'primary' : 'plain'}
           icon={<History size={14} strokeWidth={1.75} />}
           blocked={operate}
           onClick={() => {

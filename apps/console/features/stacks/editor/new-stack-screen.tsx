@@ -11,6 +11,7 @@ import { call } from '../../../api/call.ts';
 import { useQuery } from '../../../api/use-request.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import { useRows } from '../../../live/live.tsx';
+import { useCrumbs } from '../../../navigation/crumbs.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../../ui/browser/lazy.tsx';
 import { Page, Tabs } from '../../../ui/layout/page.tsx';
@@ -36,19 +37,16 @@ const STARTER = `services:
 /** Page that creates a stack from YAML, a template or a Git repository, or edits an existing one. */
 export function NewStackScreen() {
   const t = useTranslations('stackEditor');
-  const s = useTranslations('stacks');
   const search = useSearchParams();
   const from = search.get('from') ?? '';
   const methodParam = from === '' ? search.get('way') : null;
   const method = methodParam === 'git' || methodParam === 'template' ? methodParam : 'yaml';
+  const crumbs = useCrumbs(from === '' ? undefined : from);
   const title = from === '' ? t('title') : t('editTitle', { name: from });
   return (
     <Page
       title={title}
-      crumbs={[
-        { label: s('title'), href: routes.stacks() },
-        ...(from === '' ? [] : [{ label: from, href: routes.stack({ name: from }) }]),
-      ]}
+      crumbs={crumbs}
       tabs={
         from === '' ? (
           <Tabs

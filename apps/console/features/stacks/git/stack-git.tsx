@@ -24,7 +24,7 @@ import { Empty, Loading, Pending } from '../../../ui/layout/states.tsx';
 import { InlineProblem, toProblem } from '../../../ui/status/problem.tsx';
 import { StackBuilds } from '../../builds/stack-builds.tsx';
 import { FailureText } from '../../deployments/failure-text.tsx';
-import { OutcomeLink } from '../../deployments/outcome.tsx';
+import { DeploymentLine } from '../../deployments/outcome.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { GitWebhook } from './git-webhook.tsx';
 import { SHORT_COMMIT, SyncBanner, SyncErrorBanner } from './sync-banner.tsx';
@@ -313,7 +313,7 @@ function Repository({ view }: { readonly view: StackGitView }) {
       ) : (
         <Fact name={t('lastDeployment')}>
           <span className="flex flex-wrap items-center gap-x-2">
-            <OutcomeLink deployment={deployment} />
+            <DeploymentLine deployment={deployment} />
             <code>{deployment.commit?.id.slice(0, SHORT_COMMIT)}</code>
             <RelTime atMs={deployment.createdAtMs} />
           </span>

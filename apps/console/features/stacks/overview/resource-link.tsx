@@ -1,6 +1,6 @@
 'use client';
 
-import { FileCog, HardDrive, KeyRound, Network } from 'lucide-react';
+import { FileCog, HardDrive, KeyRound } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
 import { routes } from '../../../navigation/routes.ts';
@@ -11,12 +11,11 @@ const KINDS = {
   volume: { Icon: HardDrive, href: (name: string) => routes.volume({ name }) },
   secret: { Icon: KeyRound, href: () => routes.secrets() },
   config: { Icon: FileCog, href: () => routes.configs() },
-  network: { Icon: Network, href: (name: string) => routes.network({ name }) },
 } as const;
 
 interface ResourceLinkProps {
   readonly stack: string;
-  readonly kind: ResourceKind | 'network';
+  readonly kind: ResourceKind;
   readonly name: string;
 }
 

@@ -1,7 +1,7 @@
 'use client';
 
 import clsx from 'clsx';
-import { EthernetPort, Globe } from 'lucide-react';
+import { Box, Globe } from 'lucide-react';
 import type { ReactElement } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -9,14 +9,17 @@ import { startAfterOf } from '@skep/model/start-order';
 import type { Family } from '@skep/reasons';
 
 import type { DomainItem } from '../../../api/use-domains.ts';
-import { PortsCell } from '../../../components/cluster/service-cells.tsx';
+import { consoleHosts } from '../../../components/cluster/port-links.ts';
+import { ImageName } from '../../../components/cluster/service-cells.tsx';
 import { isAsleep } from '../../../live/rows.ts';
 import type { SummarisedService } from '../../../live/summaries.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { EntityLink } from '../../../ui/layout/page.tsx';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../../ui/status/state-badge.tsx';
-import { DomainLink } from '../../domains/domain-cells.tsx';
+import { addressesOf } from '../../domains/addresses.ts';
+import { AddressLink } from '../../services/address-cell.tsx';
+import { RowMenu } from '../../services/service-row.tsx';
 import { DriftBadge } from '../drift-badge.tsx';
 import { ResourceLink } from './resource-link.tsx';
 import { resourcesOf, shortName } from './resources.ts';
@@ -25,7 +28,7 @@ import { resourcesOf, shortName } from './resources.ts';
 const HEADER_PX = 66;
 const LINE_PX = 24;
 const LINES_PADDING_PX = 9;
-const LINES_MAX = 5;
+const LINES_MAX = 6;
 
 const BORDERS: Readonly<Partial<Record<Family, string>>> = {
   bad: 'border-bad',
@@ -33,34 +36,27 @@ const BORDERS: Readonly<Partial<Record<Family, string>>> = {
   go: 'border-go',
 };
 
-/** Returns the lines below a service's state: its domains, ports, volumes, secrets and configs. */
+/** Returns the lines below a service's state: its image, addresses, volumes, secrets and configs. */
 export function linesOf(
   stack: string,
   { service }: SummarisedService,
   domains: readonly DomainItem[],
 ): readonly ReactElement[] {
-  const icon = { size: 13, 'aria-hidden': true, className: 'shrink-0 text-accent' };
-  const hasPorts = (service.endpoint?.ports ?? service.spec.endpoint?.ports ?? []).length > 0;
+  const icon = { size: 13, 'aria-hidden': true, className: 'shrink-0 text-muted' };
+  const own = domains.filter((item) => item.service?.id === service.id);
   return [
-    ...domains
-      .filter((item) => item.service?.id === service.id && item.redirectTo === undefined)
-      .map((item) => (
-        <span
-          key={`domain ${item.domain}`}
-          className="flex min-w-0 items-center gap-2 [&_a]:min-w-0 [&_span]:truncate"
-        >
-          <Globe {...icon} />
-          <DomainLink item={item} />
-        </span>
-      )),
-    ...(hasPorts
-      ? [
-          <span key="ports" className="flex min-w-0 items-center gap-2 [&_a]:leading-6">
-            <EthernetPort {...icon} />
-            <PortsCell service={service} max={1} />
-          </span>,
-        ]
-      : []),
+    <span key="image" className="flex min-w-0 items-center gap-2 text-muted">
+      <Box {...icon} />
+      <span className="truncate *:text-xs!">
+        <ImageName image={service.spec.task.container.image} max={26} />
+      </span>
+    </span>,
+    ...addressesOf([service], own, consoleHosts()).map((address, at) => (
+      <span key={`address ${String(at)}`} className="flex min-w-0 items-center gap-2">
+        <Globe {...icon} />
+        <AddressLink address={address} />
+      </span>
+    )),
     ...resourcesOf(service).map((resource) => (
       <ResourceLink key={`${resource.kind} ${resource.name}`} stack={stack} {...resource} />
     )),
@@ -79,7 +75,8 @@ interface ServiceNodeProps {
 }
 
 /** Card of one service in the diagram. It names its dependencies for screen readers, which skip the edges. */
-export function ServiceNode({ stack, row: { service, summary }, lines, isDrifted }: ServiceNodeProps) {
+export function ServiceNode({ stack, row, lines, isDrifted }: ServiceNodeProps) {
+  const { service, summary } = row;
   const t = useTranslations('stacks.overview');
   const s = useTranslations('services');
   const { name, labels } = service.spec;
@@ -102,6 +99,9 @@ export function ServiceNode({ stack, row: { service, summary }, lines, isDrifted
               <span className="text-muted">/{desired}</span>
             </span>
           )}
+          <span className="-my-1 -mr-2">
+            <RowMenu row={row} />
+          </span>
         </div>
         <div className="flex items-center justify-between gap-3 overflow-hidden">
           <StateBadge state={state} className="text-xs" />

@@ -9,7 +9,7 @@ import { startAfterOf } from '@skep/model/start-order';
 import type { Domains } from '../../../api/use-domains.ts';
 import { Panel } from '../../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
-import type { StackSummary } from '../stacks-screen.tsx';
+import type { StackSummary } from '../use-stacks.ts';
 import { layOut, type GraphNode, type Layout } from './layout.ts';
 import { linesOf, nodeHeight, ServiceNode } from './service-node.tsx';
 

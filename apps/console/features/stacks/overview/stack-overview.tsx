@@ -5,25 +5,23 @@ import { useTranslations } from 'use-intl';
 
 import type { StackGitView } from '@skep/contract';
 
-import type { Domains } from '../../../api/use-domains.ts';
-import { FindingBanners } from '../../../components/cluster/findings.tsx';
-import { EventLines } from '../../../components/events/event-line.tsx';
-import { useEvents } from '../../../components/events/use-events.ts';
+import { routeLabelsOf, type Domains } from '../../../api/use-domains.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { LinkButton } from '../../../ui/controls/button.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
-import { Pending } from '../../../ui/layout/states.tsx';
-import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { NO_BUILD, StackBuilds } from '../../builds/stack-builds.tsx';
+import { RecentDeployments } from '../../deployments/timeline.tsx';
+import { RecentEvents } from '../../history/recent-events.tsx';
+import { ServiceActions } from '../../services/service-actions.tsx';
+import { Incidents } from '../../task/incidents.tsx';
+import { TrafficCharts } from '../../usage/traffic-charts.tsx';
 import { SyncBanner } from '../git/sync-banner.tsx';
 import { useGitStatus } from '../git/use-git-status.ts';
 import { StackDrift } from '../stack-drift.tsx';
-import type { StackSummary } from '../stacks-screen.tsx';
 import type { StackDriftState } from '../use-stack-drift.ts';
-import { ResourcesPanel } from './resources-panel.tsx';
-import { ServicesTable } from './services-table.tsx';
-import { SourcePanel } from './source-panel.tsx';
+import type { StackSummary } from '../use-stacks.ts';
 import { StackDiagram } from './stack-diagram.tsx';
+import { StackTiles } from './stack-tiles.tsx';
 
 interface StackOverviewProps {
   readonly summary: StackSummary;
@@ -38,37 +36,39 @@ export function StackOverview({ summary, domains, drift }: StackOverviewProps) {
   const git = useGitStatus(name, stack?.git === undefined ? undefined : stack);
   const view = stack?.git === undefined ? undefined : (git.data?.git ?? undefined);
   const [build, setBuild] = useState<string>(NO_BUILD);
-  // The table shows the findings of the services.
-  const findings = summary.health.findings.filter(({ subject }) => subject.kind !== 'service');
   const gitLink = <LinkButton href={routes.stack({ name, tab: 'git' })}>{t('overview.showGit')}</LinkButton>;
   const objects = drift.status === 'drifted' ? drift.objects : [];
   const drifted = new Set(objects.filter(({ kind }) => kind === 'service').map((object) => object.name));
+  const routed = services
+    .filter(({ service }) => routeLabelsOf(service).length > 0)
+    .map(({ service }) => service.id);
+  const isComplete = services.length <= SERVICES_MAX;
+  const names = [name, ...(isComplete ? services.map(({ service }) => service.spec.name).sort() : [])];
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
-      <FindingBanners
-        findings={findings}
-        actions={({ code }) => (code === 'stack.syncFailed' ? gitLink : undefined)}
-      />
+      <Incidents findings={summary.health.findings} hasSubject>
+        <StackTiles summary={summary} domains={domains} drift={drift} git={git} />
+      </Incidents>
       {view?.runningSync === undefined ? null : (
         <SyncBanner commit={view.runningSync.commit} actions={gitLink} />
       )}
       {stack === undefined ? null : <StackDrift name={name} revision={stack.revision} drift={drift} />}
+      {routed.length === 0 ? null : <TrafficCharts serviceIds={routed} />}
       {services.length === 0 ? (
         <Panel>
           <p className="text-muted">{t('noServices')}</p>
         </Panel>
       ) : (
-        <>
+        <ServiceActions>
           <StackDiagram summary={summary} domains={domains} drifted={drifted} />
-          <ServicesTable summary={summary} drifted={drifted} />
-        </>
+        </ServiceActions>
       )}
-      <div className="grid items-start gap-4 lg:grid-cols-[2fr_3fr]">
-        <div className="min-w-0 space-y-4">
-          <SourcePanel summary={summary} drift={drift} git={git} />
-          <ResourcesPanel summary={summary} />
-        </div>
-        <RecentEvents summary={summary} />
+      <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-2">
+        <RecentDeployments of={{ stack: name }} href={routes.stack({ name, tab: 'deployments' })} />
+        <RecentEvents
+          title={t(isComplete ? 'overview.events' : 'overview.stackEvents')}
+          of={{ name: names, kind: EVENT_KINDS }}
+        />
       </div>
       {view?.build === undefined ? null : (
         <StackBuilds stack={name} version={buildsVersion(view)} selected={build} onSelect={setBuild} />
@@ -81,40 +81,5 @@ const buildsVersion = ({ runningSync, deployedAtMs, error }: StackGitView) =>
   JSON.stringify([runningSync?.builds, deployedAtMs, error]);
 
 const EVENT_KINDS = ['stack', 'service', 'task'];
-/** Enough to fill the lines after repeated events are grouped. */
-const EVENTS_LIMIT = 100;
-const EVENT_LINES = 10;
-const EVENTS_REFRESH_MS = 5_000;
 /** With more names, the filter would make the URL too long. */
 const SERVICES_MAX = 99;
-
-function RecentEvents({ summary: { name, services } }: { readonly summary: StackSummary }) {
-  const t = useTranslations('stacks.overview');
-  const h = useTranslations('history');
-  const isComplete = services.length <= SERVICES_MAX;
-  const query = useEvents({
-    name: [name, ...(isComplete ? services.map(({ service }) => service.spec.name).sort() : [])],
-    kind: EVENT_KINDS,
-    limit: EVENTS_LIMIT,
-    refreshMs: EVENTS_REFRESH_MS,
-  });
-  const events = query.data?.items;
-  return (
-    <Panel title={t(isComplete ? 'events' : 'stackEvents')} isFlush>
-      {events === undefined ? (
-        <Pending query={query} errorTitle={h('eventsFailed')} rows={4} />
-      ) : (
-        <>
-          <InlineProblem error={query.error} padding="px-4 py-3" />
-          {events.length === 0 ? (
-            <p className="px-4 py-3 text-muted">{t('noEvents')}</p>
-          ) : (
-            <ul className="py-2">
-              <EventLines events={events} maxLines={EVENT_LINES} />
-            </ul>
-          )}
-        </>
-      )}
-    </Panel>
-  );
-}

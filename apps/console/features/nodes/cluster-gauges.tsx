@@ -3,29 +3,26 @@
 import { useMemo } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
+import { faultTolerance } from '@skep/reasons';
+
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { CapacityGauge } from '../../components/cluster/usage-gauges.tsx';
 import { clusterAllocation } from '../../live/allocation.ts';
-import { useRows, useStoredRows } from '../../live/live.tsx';
-import type { NodeRow } from '../../live/rows.ts';
-import type { SummarisedService } from '../../live/summaries.ts';
+import { useRows, useStoredRows, useSummaries } from '../../live/live.tsx';
 import { totalUsage } from '../../live/usage.ts';
 import { Gauge, Gauges } from '../../ui/charts/gauge.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { useCan } from '../session/session.tsx';
 
-interface ClusterGaugesProps {
-  readonly nodes: readonly NodeRow[];
-  readonly services: readonly SummarisedService[];
-  readonly managers: number;
-  readonly tolerance: number;
-}
-
-export function ClusterGauges({ nodes, services, managers, tolerance }: ClusterGaugesProps) {
+/** Shows the tasks, the capacity and the managers of the cluster. */
+export function ClusterGauges() {
   const t = useTranslations('overview');
   const format = useFormatter();
   const tasks = useRows('tasks');
+  const nodes = useRows('nodes');
+  const services = useSummaries();
+  const { tolerance, managers } = faultTolerance(nodes);
   // Without a quorum no node is ready, so the capacity is the last known one.
   const storedNodes = useStoredRows('nodes');
   const fill = useMemo(() => {
