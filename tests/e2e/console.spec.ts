@@ -285,16 +285,15 @@ test('a shell on another node survives navigation and a manager restart', async 
   const { name = '' } = (await tasksOf('hello')).find(({ host }) => host !== 'h1') ?? {};
   await open('/');
   const user = new CountingUser(page);
-  await user.goTo('Services');
-  await user.click(page.getByRole('link', { name: 'hello', exact: true }));
+  await user.click(page.getByRole('table').getByRole('link', { name: 'hello', exact: true }));
   await user.click(page.getByRole('button', { name: `Shell in ${name}`, exact: true }));
-  expect(user.effort).toEqual({ clicks: 3, fields: 0 });
+  expect(user.effort).toEqual({ clicks: 2, fields: 0 });
   const dock = page.getByRole('region', { name: 'Dock' });
   const screen = dock.locator('.xterm-rows');
   await expect(dock.getByRole('status').filter({ hasText: /^Connected on h[234]$/ })).toBeVisible();
   await page.keyboard.type('x=kept; echo $x-$x\n');
   await expect(screen).toContainText('kept-kept');
-  await user.goTo('Nodes');
+  await user.goTo('Infrastructure', 'Nodes');
   await expect(screen).toContainText('kept-kept');
 
   await lab.host('h1').killManager();

@@ -24,11 +24,15 @@ export class CountingUser {
     await target.click();
   }
 
-  /** Navigates through the sidebar and waits for the new page, so that later locators cannot match the old one. */
-  async goTo(name: string): Promise<void> {
-    const navigation = this.page.getByRole('navigation', { name: 'Main navigation' });
-    await this.click(navigation.getByText(name, { exact: true }));
-    await this.page.getByRole('heading', { level: 1, name, exact: true }).waitFor();
+  /** Follows a link of the navigation and waits for the new page, so that later locators cannot match the old one. */
+  async goTo(name: string, heading = name): Promise<void> {
+    await this.click(
+      this.page
+        .getByRole('navigation')
+        .getByRole('link', { name: new RegExp(`^${name}`) })
+        .first(),
+    );
+    await this.page.getByRole('heading', { level: 1, name: heading, exact: true }).waitFor();
   }
 
   /** Counts as one field, including focusing it. */

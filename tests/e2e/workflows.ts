@@ -101,12 +101,11 @@ export function testWorkflows(pageOf: () => Page): void {
 
   test('see why a task fails on the overview, with details one click away', async () => {
     const user = await openOverview();
-    const name = page.getByRole('link', { name: 'broken', exact: true });
-    const problem = page.getByRole('listitem').filter({ has: name }).first();
-    await expect(problem).toContainText('Executable nosuchprogram was not found in the image.', CONVERGE);
+    const table = page.getByRole('table', { name: 'Applications' });
+    await expect(table).toContainText('Executable nosuchprogram was not found in the image.', CONVERGE);
     expect(user.effort).toEqual({ clicks: 0, fields: 0 });
-    await user.click(problem.getByRole('link', { name: 'Explain' }));
-    await expect(page.getByText('Attempts in this slot')).toBeVisible();
+    await user.click(table.getByRole('link', { name: 'broken', exact: true }));
+    await expect(page.locator('main div[data-finding]').first()).toContainText('nosuchprogram');
     expect(user.effort).toEqual({ clicks: 1, fields: 0 });
   });
 
@@ -149,7 +148,7 @@ export function testWorkflows(pageOf: () => Page): void {
 
   test('rotate a secret', async () => {
     const user = await openOverview();
-    await user.goTo('Secrets & configs');
+    await user.goTo('Resources', 'Secrets & configs');
     await user.click(page.getByRole('button', { name: 'Rotate password' }));
     await user.type(page.getByRole('dialog').getByLabel('Value', { exact: true }), 'better');
     await user.click(page.getByRole('button', { name: 'Save and update 1 service' }));

@@ -157,7 +157,7 @@ export function ApplicationList({ applications }: { readonly applications: reado
         label={t('shell.sections.applications')}
         columns={columns}
         rows={list.shown}
-        rowKey={({ kind, name }) => `${kind} ${name}`}
+        rowKey={({ kind, name, services }) => (kind === 'stack' ? name : (services[0]?.service.id ?? ''))}
         rowHref={hrefOf}
         note={noteOf}
         keys={{ e: edit }}

@@ -6,7 +6,7 @@ import { testSize } from '@skep/kernel/testing';
 
 import { startFakeManager } from '../fake-manager/server.ts';
 import { axeViolations } from './axe.ts';
-import { OUT, expect, openLive, signIn, test } from './fixture.ts';
+import { OUT, actionsOf, chooseAction, expect, openLive, signIn, test } from './fixture.ts';
 import { SCREENS } from './screens.ts';
 
 test.use({ scenario: 'trouble', hasPast: true });
@@ -177,7 +177,7 @@ test('axe reports no violations in dialogs, menus and public pages', async ({
   await check('welcome');
   await signIn(context, manager);
   await openLive(page, '/service?name=shop_web');
-  await page.getByRole('button', { name: 'Scale', exact: true }).click();
+  await chooseAction(page, /^Scale/);
   await page.getByRole('button', { name: 'Increase replicas' }).click();
   // The plan arrives after 250 ms, which would race with the scan.
   await page
@@ -188,7 +188,7 @@ test('axe reports no violations in dialogs, menus and public pages', async ({
   await check('scale');
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'Discard' }).click();
-  await expect(page.getByRole('button', { name: 'Scale', exact: true })).toBeFocused();
+  await expect(actionsOf(page)).toBeFocused();
   await page.getByRole('button', { name: 'Deploy new image' }).click();
   await page.getByRole('combobox', { name: 'Image' }).fill('registry.example.net/shop/web:9');
   await page

@@ -43,7 +43,7 @@ services:
 const entriesOf = (page: Page) => page.getByRole('list', { name: 'Deployments' }).locator('> li');
 
 test('shows a failed migration with its log, and rolls the stack back', async ({ page, manager, faults }) => {
-  await openLive(page, '/stacks');
+  await openLive(page, '/');
   const row = page.locator('tr[data-row]', { hasText: 'site' });
   await expect(row.getByRole('link', { name: 'Live' })).toBeVisible();
   await deploy(manager, 'failed', { web: 'web:2', migrate: 'crash:2', labels: 'skep.image.watch: 1h' });
@@ -55,7 +55,7 @@ test('shows a failed migration with its log, and rolls the stack back', async ({
   await expect(migration).toContainText(/Failed\d/);
   await expect(migration.getByRole('group', { name: 'Log of site_migrate' }).locator('pre')).not.toBeEmpty();
   expect(await axeViolations(page)).toEqual([]);
-  await expect(page.getByRole('button', { name: 'Roll back to revision 1' })).toHaveCount(2);
+  await expect(entriesOf(page).getByRole('button', { name: 'Roll back to revision 1' })).toHaveCount(2);
   await newest.getByRole('button', { name: 'Roll back to revision 1' }).click();
   const dialog = page.getByRole('dialog');
   await expect(dialog).toContainText('The image watch will be turned off.');
@@ -71,9 +71,9 @@ test('shows a failed migration with its log, and rolls the stack back', async ({
   expect(faults).toEqual([]);
 });
 
-test('the stack list still shows a failure after the automatic rollback', async ({ page, manager }) => {
+test('the home page still shows a failure after the automatic rollback', async ({ page, manager }) => {
   await deploy(manager, 'rolledBack', { web: 'crash:2', failureAction: 'rollback' });
-  await openLive(page, '/stacks');
+  await openLive(page, '/');
   await page.locator('tr[data-row]', { hasText: 'site' }).getByRole('link', { name: 'Rolled back' }).click();
   await expect(entriesOf(page).first()).toContainText(/^Livesite #3/);
 });
@@ -85,7 +85,7 @@ test('rolls a service back past two failed releases', async ({ page, manager, fa
   const finding = page.locator('div[data-finding="service.paused"]');
   await expect(finding).toContainText('Retrying until');
   await expect(finding).toContainText('The last good revision keeps serving (2 of 2 tasks).');
-  await page.getByRole('link', { name: 'Deployments' }).click();
+  await page.getByRole('link', { name: 'All deployments' }).click();
   await expect(entriesOf(page)).toHaveCount(3);
   await expect(
     entriesOf(page).last().getByRole('button', { name: 'Roll back to this deployment' }),

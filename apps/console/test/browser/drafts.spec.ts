@@ -1,6 +1,6 @@
 import type { Page } from '@playwright/test';
 
-import { expect, openLive, signIn, test } from './fixture.ts';
+import { chooseAction, expect, openLive, signIn, test } from './fixture.ts';
 
 test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
@@ -12,8 +12,8 @@ async function persisted(page: Page): Promise<string> {
 }
 
 async function leaveAndReturn(page: Page): Promise<void> {
-  await page.getByRole('link', { name: /^Services/ }).click();
-  await expect(page.getByRole('heading', { name: 'Services', level: 1 })).toBeVisible();
+  await page.getByRole('link', { name: /^Infrastructure/ }).click();
+  await expect(page.getByRole('heading', { name: 'Nodes', level: 1 })).toBeVisible();
   await page.goBack();
 }
 
@@ -191,7 +191,7 @@ test('a dialog asks before it discards a choice, or a value that a button change
   await expectGuard(() => select.selectOption(initial));
 
   await openLive(page, '/service?name=shop_web');
-  await page.getByRole('button', { name: 'Scale', exact: true }).click();
+  await chooseAction(page, /^Scale/);
   await dialog.getByRole('button', { name: 'Increase replicas' }).click();
   await expectGuard(() => dialog.getByRole('textbox').press('ArrowDown'));
 

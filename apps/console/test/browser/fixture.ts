@@ -157,3 +157,16 @@ export async function openLive(page: Page, path: string): Promise<void> {
     .filter({ hasText: /^(Live|En direct)$/ })
     .waitFor();
 }
+
+/** The button of the menu in the header of a page. */
+export const actionsOf = (page: Page) =>
+  page
+    .locator('main header')
+    .first()
+    .getByRole('button', { name: /^Actions/ });
+
+/** Selects an entry of the menu in the header of a page. */
+export async function chooseAction(page: Page, name: RegExp): Promise<void> {
+  await actionsOf(page).click();
+  await page.getByRole('menuitem', { name }).click();
+}

@@ -34,7 +34,7 @@ test('a finding appears on the page, in the navigation and in the tab, and ends 
   const finding = page.locator('li[data-finding="service.unplaced"]');
   await finding.getByText('Evidence').click();
   await expect(finding.locator('pre')).toContainText('sched.constraint');
-  await expect(page.getByRole('link', { name: 'Services 1 need attention' })).toBeVisible();
+  await expect(page.getByRole('link', { name: 'Applications 1 need attention' })).toBeVisible();
   expect(await axeViolations(page)).toEqual([]);
 
   await finding.getByRole('link', { name: 'gpu' }).click();
@@ -62,10 +62,10 @@ test('lists and detail pages show a finding about objects whose tasks are health
     { kind: 'volume', id: `${volume?.nodeId}/${volume?.name}`, name: '' },
   ];
   await stubFindings(page, [aFinding('domain', 'shop.test', { affects })]);
-  for (const path of ['/services', '/stacks', '/nodes', '/volumes']) {
+  for (const path of ['/services', '/', '/nodes', '/volumes']) {
     await openLive(page, path);
     await expect(page.locator('tr[data-row] [data-finding="domain.down"]')).toHaveText(
-      path === '/stacks' ? '1 service failing' : 'Error',
+      path === '/' ? '1 service failing' : 'Error',
     );
   }
   for (const path of [
@@ -93,7 +93,7 @@ for (const [name, begin] of Object.entries(OUTAGES)) {
     await begin(page);
     await expect(page.locator('h1 [data-glyph]')).toHaveAttribute('data-glyph', 'unknown');
     await expect(page.getByText(/^(Healthy|Ready)$/)).toHaveCount(0);
-    await expect(page).toHaveTitle('(?) Overview · Skep');
+    await expect(page).toHaveTitle('(?) Applications · Skep');
     await page.unroute(FINDINGS);
     await expect(page.locator('h1')).toContainText('healthy');
   });

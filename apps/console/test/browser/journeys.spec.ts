@@ -202,9 +202,9 @@ test('disables changes without quorum and explains why', async ({ page, manager 
   await openLive(page, '/service?name=shop_web');
   manager.world.loseQuorum();
   await expect(page.getByRole('alert').filter({ hasText: 'lost quorum' })).toBeVisible();
-  const scale = page.getByRole('button', { name: 'Scale', exact: true });
-  await expect(scale).toHaveAttribute('aria-disabled', 'true');
-  await scale.hover();
+  const deploy = page.getByRole('button', { name: 'Deploy new image' });
+  await expect(deploy).toHaveAttribute('aria-disabled', 'true');
+  await deploy.hover();
   await expect(page.getByRole('tooltip')).toContainText('lost quorum');
 });
 

@@ -136,8 +136,10 @@ test('a tooltip appears on keyboard focus, and Escape dismisses it', async ({ pa
 test('in a narrow window the sidebar collapses to icons with tooltips', async ({ page }) => {
   await page.setViewportSize({ width: 1100, height: 800 });
   await openLive(page, '/');
-  const link = page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link', { name: 'Map' });
+  const link = page
+    .getByRole('navigation', { name: 'Main navigation' })
+    .getByRole('link', { name: 'Domains' });
   expect((await link.boundingBox())?.width).toBeLessThan(56);
   await link.focus();
-  await expect(page.getByRole('tooltip')).toHaveText('Map');
+  await expect(page.getByRole('tooltip')).toHaveText('Domains');
 });

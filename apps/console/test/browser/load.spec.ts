@@ -244,7 +244,7 @@ test.describe('with 1,200 services and 4,000 tasks', () => {
     const name = first?.spec.name ?? '';
     for (const [path, row] of [
       [`/services?q=${name}`, first?.id],
-      ['/stacks', name.split('_')[0]],
+      ['/', name.split('_')[0]],
     ] as const) {
       const socket = await openTracked(page, path);
       await expect(page.locator(`tr[data-row="${row ?? ''}"]`)).toBeVisible();

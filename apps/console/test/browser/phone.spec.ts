@@ -12,11 +12,11 @@ test.beforeEach(async ({ context, manager, page }) => {
 test('the bottom bar has logs and activity, and highlights More for its pages', async ({ page, faults }) => {
   await openLive(page, '/');
   const bar = page.getByRole('navigation', { name: 'Main navigation' });
-  await expect(bar.getByRole('link')).toHaveText([/^Overview/, /^Services/, /^Logs/]);
+  await expect(bar.getByRole('link')).toHaveText([/^Applications/, /^Logs/, /^Monitoring/]);
   const more = bar.getByRole('button', { name: 'More' });
   await expect(more).not.toHaveAttribute('aria-current', 'true');
   await more.click();
-  await page.getByRole('menuitem', { name: 'Nodes' }).click();
+  await page.getByRole('menuitem', { name: 'Infrastructure' }).click();
   await expect(page.locator('main h1')).toHaveText('Nodes');
   await expect(more).toHaveAttribute('aria-current', 'true');
   const activity = page.getByRole('button', { name: 'Activity' });

@@ -124,7 +124,7 @@ test('a docked shell survives navigation, a lost connection and a reload', async
   await expect(dock.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
   await page.keyboard.type('before\n');
   await expect(screenOf(page)).toContainText('sh: before: not found');
-  await page.getByRole('link', { name: 'Nodes' }).click();
+  await page.getByRole('link', { name: 'Infrastructure' }).click();
   await expect(page.locator('main h1')).toHaveText('Nodes');
   await expect(screenOf(page)).toContainText('sh: before: not found');
   await page.locator('[data-terminal] textarea').focus();

@@ -2,7 +2,7 @@ import type { Page } from '@playwright/test';
 
 import type { FakeManager } from '../fake-manager/server.ts';
 import { axeViolations } from './axe.ts';
-import { expect, openLive, signIn, test } from './fixture.ts';
+import { actionsOf, chooseAction, expect, openLive, signIn, test } from './fixture.ts';
 import { bindAda, createProject, signInAsAda } from './project-setup.ts';
 
 const SOURCE = `services:
@@ -33,10 +33,10 @@ async function setUp(manager: FakeManager): Promise<void> {
   await deployWiki(manager);
 }
 
-const openButton = (page: Page) => page.getByRole('button', { name: 'Move to another project' });
+const MOVE = /^Move to another project/;
 
 async function startMove(page: Page): Promise<void> {
-  await openButton(page).click();
+  await chooseAction(page, MOVE);
   await expect(page.getByText('All services of the stack stop for a moment.')).toBeVisible();
   await page.getByRole('button', { name: 'Move stack' }).click();
 }
@@ -45,7 +45,7 @@ test('plans, cancels and completes the move of a stack', async ({ page, context,
   await signIn(context, manager);
   await setUp(manager);
   await openLive(page, '/stack?name=staging--wiki');
-  await openButton(page).click();
+  await chooseAction(page, MOVE);
   const dialog = page.getByRole('dialog');
   await expect(dialog).toContainText('Rename staging--wiki_db to wiki_db');
   await expect(dialog).toContainText('Copy staging--wiki_data to wiki_data on worker-1');
@@ -86,7 +86,7 @@ test('shows why a stack cannot move, and why a move failed', async ({ page, cont
   await setUp(manager);
   await createProject(manager, 'prod');
   await openLive(page, '/stack?name=staging--blog');
-  await openButton(page).click();
+  await chooseAction(page, MOVE);
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Project', { exact: true }).selectOption('prod');
   await expect(dialog.getByRole('alert')).toContainText('remove it, or choose another project');
@@ -111,16 +111,18 @@ test('offers the move only to a cluster administrator with another project', asy
 }) => {
   await signIn(context, manager);
   await openLive(page, '/stack?name=shop');
-  await expect(page.getByRole('button', { name: 'Stop' })).toBeVisible();
-  await expect(openButton(page)).toHaveCount(0);
+  await actionsOf(page).click();
+  await expect(page.getByRole('menuitem', { name: 'Stop' })).toBeVisible();
+  await expect(page.getByRole('menuitem', { name: MOVE })).toHaveCount(0);
   await createProject(manager, 'staging');
-  await expect(openButton(page)).toBeVisible();
+  await expect(page.getByRole('menuitem', { name: MOVE })).toBeVisible();
 
   await page.goto('about:blank');
   await context.clearCookies();
   await signInAsAda(page, manager, 'viewer');
   await bindAda(manager, 'staging', 'admin');
   await openLive(page, '/stack?name=staging--blog');
-  await expect(page.getByRole('button', { name: 'Stop' })).toBeVisible();
-  await expect(openButton(page)).toHaveCount(0);
+  await actionsOf(page).click();
+  await expect(page.getByRole('menuitem', { name: 'Stop' })).toBeVisible();
+  await expect(page.getByRole('menuitem', { name: MOVE })).toHaveCount(0);
 });
