@@ -137,6 +137,7 @@ const folderLayers = {
     'builds',
     'deployments',
     'services',
+    'editing',
     'task',
     'stacks',
     'service',
@@ -411,7 +412,7 @@ module.exports = {
           '^libs/health/src/host/index\\.ts$',
           '^libs/contract/src/all-pages\\.ts$',
           '^libs/compose/src/testing/used-keys\\.ts$',
-          '^libs/compose/src/text/env-file\\.ts$',
+          '^libs/compose/src/(text/env-file|edit/edit-compose)\\.ts$',
           '^libs/compose/src/shape/key-(tree|help-en|help-fr)\\.ts$',
           ...Object.values(require('./libs/model/package.json').exports).map(
             (path) => `^libs/model/${path.slice(2)}$`,

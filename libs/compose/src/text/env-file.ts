@@ -79,6 +79,50 @@ export function parseEnvFile(text: string, { valueOf, fallback, isRaw = false }:
   return { values, problems, variables: [...variables], unset };
 }
 
+/** A statement of an env file. */
+export interface EnvEntry {
+  readonly line: number;
+  /** The text of the line, if it is not a statement. */
+  readonly name: string;
+  readonly value: string;
+  /** `unset`: the value refers to a variable that no earlier line sets, so it is kept as written. */
+  readonly problem?: 'syntax' | 'quote' | 'unset';
+}
+
+/** Lists the statements of an env file for an editor. Unlike {@link parseEnvFile}, it never drops a line or a part of a value. */
+export function listEnvFile(source: string): EnvEntry[] {
+  const text = source.replace(/^\uFEFF/, '').replaceAll(/\r\n?/g, '\n');
+  const entries: EnvEntry[] = [];
+  const values = new Map<string, string>();
+  let line = 1;
+  for (let position = 0; position < text.length; ) {
+    const statement = statementAt(text, position);
+    const { name, value, start, end, problem } = statement;
+    if (name !== undefined && value !== undefined) {
+      const entry = { line, name, ...expandEntry({ ...statement, value }, values) };
+      values.set(name, entry.value);
+      entries.push(entry);
+    } else if (name !== undefined || problem !== undefined) {
+      entries.push({ line, name: text.slice(start, end).trim(), value: '', problem: 'syntax' });
+    }
+    line += text.slice(position, end).split('\n').length - 1;
+    position = end;
+  }
+  return entries;
+}
+
+function expandEntry(
+  { value, isLiteral, problem }: Statement & { readonly value: string },
+  values: ReadonlyMap<string, string>,
+): Pick<EnvEntry, 'value' | 'problem'> {
+  if (isLiteral) {
+    return problem === undefined ? { value } : { value, problem: 'quote' };
+  }
+  const unset: string[] = [];
+  const expanded = substitute(value, { valueOf: (name) => values.get(name), onUnset: (name) => unset.push(name) });
+  return unset.length === 0 ? { value: expanded } : { value, problem: 'unset' };
+}
+
 interface Statement {
   readonly name?: string;
   readonly value?: string;
