@@ -105,7 +105,10 @@ describe('conversion between form and spec', () => {
     name: 'web',
     replicas: 3,
     ports: [{ published: '8080', target: '80', protocol: 'tcp', mode: 'ingress' }],
-    env: 'A=1\nB=two words',
+    env: [
+      { name: 'A', value: '1' },
+      { name: 'B', value: 'two words' },
+    ],
     cpuReserved: '0.25',
     memoryLimit: '512M',
     networks: [{ name: 'front' }],

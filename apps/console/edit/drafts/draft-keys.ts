@@ -6,6 +6,9 @@ export type DraftTarget =
   | { readonly kind: 'service'; readonly id: string }
   /** The compose file of a service. */
   | { readonly kind: 'text'; readonly id: string }
+  /** The staged changes of a service by its ID, or of a stack by its name. */
+  | { readonly kind: 'staged-service'; readonly id: string }
+  | { readonly kind: 'staged-stack'; readonly name: string }
   /** A new stack from a Git repository. */
   | { readonly kind: 'git' }
   | { readonly kind: 'template'; readonly name: string }
@@ -32,8 +35,10 @@ export function parseDraftKey(prefix: string, key: string): DraftTarget | undefi
     case 'git':
       return { kind };
     case 'service':
+    case 'staged-service':
       return { kind, id: of };
     case 'stack':
+    case 'staged-stack':
       return { kind, name: of };
     default:
       return undefined;

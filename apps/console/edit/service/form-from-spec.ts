@@ -13,6 +13,7 @@ import { otherFieldsText } from './other-fields.ts';
 import { splitLabels } from './route-rows.ts';
 import type { PayloadRow, ServiceForm } from './service-form.ts';
 import { optionValues } from './spec-options.ts';
+import { variableRowOf } from './variable-rows.ts';
 
 const FORM_MODES = {
   replicated: 'replicated',
@@ -45,7 +46,7 @@ function payload(id: string, name: string, { name: target, ...access }: FileTarg
 function containerForm(container: ServiceSpec['task']['container']) {
   return {
     image: container.image,
-    env: (container.env ?? []).join('\n'),
+    env: (container.env ?? []).map((entry) => variableRowOf(entry)),
     mounts: (container.mounts ?? []).map((mount) => mountRowOf(mount)),
     secrets: (container.secrets ?? []).map((each) => payload(each.secretId, each.secretName, each.file)),
     configs: (container.configs ?? []).map((each) => payload(each.configId, each.configName, each.file)),

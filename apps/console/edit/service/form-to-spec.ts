@@ -21,30 +21,11 @@ import {
   type ServiceForm,
 } from './service-form.ts';
 import { optionsFor } from './spec-options.ts';
+import { envOfRows, variableErrors } from './variable-rows.ts';
 
 interface Parsed<T> {
   readonly value: T;
   readonly errors: readonly FormError[];
-}
-
-function parseEnv(text: string): Parsed<readonly string[]> {
-  const errors: FormError[] = [];
-  const seen = new Set<string>();
-  const entries: string[] = [];
-  for (const line of linesOf(text)) {
-    const match = /^(?:export\s+)?([A-Za-z_][\w.-]*)=(.*)$/.exec(line);
-    const [, name, raw] = match ?? [];
-    if (name === undefined || raw === undefined) {
-      errors.push({ field: 'env', code: 'envLine', detail: line });
-      continue;
-    }
-    if (seen.has(name)) {
-      errors.push({ field: 'env', code: 'envTwice', detail: name });
-    }
-    seen.add(name);
-    entries.push(`${name}=${raw.replace(/^(["'])(.*)\1$/, '$2')}`);
-  }
-  return { value: entries, errors };
 }
 
 function parseLabels(text: string): Parsed<Readonly<Record<string, string>>> {
@@ -196,11 +177,14 @@ function withOptions(spec: ServiceSpec, form: ServiceForm, errors: FormError[]):
   return patches.reduce<unknown>((result, patch) => applyPatch(result, patch), spec) as ServiceSpec;
 }
 
-function containerOf(
-  form: ServiceForm,
-  env: readonly string[],
-  parser: FieldParser,
-): ServiceSpec['task']['container'] {
+function containerOf(form: ServiceForm, parser: FieldParser): ServiceSpec['task']['container'] {
+  const env = envOfRows(form.env);
+  for (const error of variableErrors(form.env).filter((each) => each !== undefined)) {
+    parser.errors.push({ field: 'env', ...error });
+  }
+  for (const { name } of form.secrets.filter(({ value }) => value === '')) {
+    parser.errors.push({ field: 'secrets', code: 'secretValue', detail: name });
+  }
   const mounts = form.mounts.filter((mount) => mount.target.trim() !== '').map((row) => mountOf(row));
   for (const mount of form.mounts) {
     const isBlank = mount.target.trim() === '' && mount.source.trim() === '';
@@ -214,7 +198,7 @@ function containerOf(
   }
   return {
     image: form.image.trim(),
-    ...(env.length === 0 ? {} : { env: [...env] }),
+    ...(env.length === 0 ? {} : { env }),
     ...(form.command.trim() === '' ? {} : { command: [...splitWords(form.command)] }),
     ...(form.args.trim() === '' ? {} : { args: [...splitWords(form.args)] }),
     ...(form.user.trim() === '' ? {} : { user: form.user.trim() }),
@@ -261,7 +245,6 @@ export function toSpec(form: ServiceForm): {
   readonly errors: readonly FormError[];
 } {
   const parser = new FieldParser();
-  const env = parseEnv(form.env);
   const labels = parseLabels(form.labels);
   const allLabels = {
     ...labels.value,
@@ -291,7 +274,7 @@ export function toSpec(form: ServiceForm): {
     name,
     ...(Object.keys(allLabels).length === 0 ? {} : { labels: allLabels }),
     task: {
-      container: containerOf(form, env.value, parser),
+      container: containerOf(form, parser),
       ...(resources === undefined ? {} : { resources }),
       ...(form.restart === 'any' ? {} : { restart: { condition: form.restart } }),
       ...(constraints.length === 0 ? {} : { placement: { constraints: [...constraints] } }),
@@ -301,5 +284,5 @@ export function toSpec(form: ServiceForm): {
     ...(ports.value.length === 0 ? {} : { endpoint: { ports: ports.value } }),
   };
   const spec = withOptions(basic, form, parser.errors);
-  return { spec, errors: [...parser.errors, ...env.errors, ...labels.errors, ...ports.errors] };
+  return { spec, errors: [...parser.errors, ...labels.errors, ...ports.errors] };
 }

@@ -4,7 +4,9 @@ import { describe, expect, test } from 'vitest';
 import { mergeList } from '../changes/merge-list.ts';
 import { rebaseForm } from './rebase-form.ts';
 import { EMPTY_FORM, type ServiceForm } from './service-form.ts';
+import { variableRowOf } from './variable-rows.ts';
 
+const rows = (...entries: string[]) => entries.map((entry) => variableRowOf(entry));
 const port = (target: string, published: string) =>
   ({ target, published, protocol: 'tcp', mode: 'ingress' }) as const;
 const form = (part: Partial<ServiceForm>): ServiceForm => ({ ...EMPTY_FORM, image: 'web:1', ...part });
@@ -12,8 +14,20 @@ const form = (part: Partial<ServiceForm>): ServiceForm => ({ ...EMPTY_FORM, imag
 describe('concurrent edits of a service', () => {
   test.each<[string, Partial<ServiceForm>, Partial<ServiceForm>, Partial<ServiceForm>, Partial<ServiceForm>]>(
     [
-      ['variables', { env: 'A=1' }, { env: 'A=1\nTHEIRS=1' }, { env: 'A=2' }, { env: 'A=2\nTHEIRS=1' }],
-      ['a variable they removed', { env: 'A=1\nB=1' }, { env: 'A=1' }, { env: 'A=2\nB=1' }, { env: 'A=2' }],
+      [
+        'variables',
+        { env: rows('A=1') },
+        { env: rows('A=1', 'THEIRS=1') },
+        { env: rows('A=2') },
+        { env: rows('A=2', 'THEIRS=1') },
+      ],
+      [
+        'a variable they removed',
+        { env: rows('A=1', 'B=1') },
+        { env: rows('A=1') },
+        { env: rows('A=2', 'B=1') },
+        { env: rows('A=2') },
+      ],
       ['labels', { labels: '' }, { labels: 'a=1' }, { labels: 'b=1' }, { labels: 'b=1\na=1' }],
       [
         'constraints of one key',
@@ -45,12 +59,12 @@ describe('concurrent edits of a service', () => {
 
   test('reports a conflict on one variable, and keeps my other variables in their resolution', () => {
     const { value, conflicts } = rebaseForm(
-      form({ env: 'A=1' }),
-      form({ env: 'A=theirs\nT=1' }),
-      form({ env: 'A=mine\nM=1' }),
+      form({ env: rows('A=1') }),
+      form({ env: rows('A=theirs', 'T=1') }),
+      form({ env: rows('A=mine', 'M=1') }),
     );
-    expect(value.env).toBe('A=mine\nM=1\nT=1');
-    expect(conflicts).toMatchObject([{ field: 'env', theirs: 'A=theirs\nM=1\nT=1' }]);
+    expect(value.env).toEqual(rows('A=mine', 'M=1', 'T=1'));
+    expect(conflicts).toMatchObject([{ field: 'env', theirs: rows('A=theirs', 'M=1', 'T=1') }]);
   });
 });
 

@@ -31,7 +31,7 @@ function mergeBy<T>(
 }
 
 const MERGERS: Mergers<ServiceForm> = {
-  env: mergeLines,
+  env: mergeBy(({ name }) => name),
   labels: mergeLines,
   constraints: mergeLines,
   ports: mergeBy(

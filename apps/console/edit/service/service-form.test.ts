@@ -69,7 +69,12 @@ test('builds a valid spec from a fully filled form', () => {
         { published: '', target: '53', protocol: 'udp', mode: 'host' },
         { published: '', target: '', protocol: 'tcp', mode: 'ingress' },
       ],
-      env: '# comment\nexport A=1\nB="two words"\n\nC=x=y',
+      env: [
+        { name: ' A', value: '1' },
+        { name: 'B', value: 'two words' },
+        { name: '', value: '' },
+        { name: 'C', value: 'x=y' },
+      ],
       cpuReserved: '0,5',
       memoryReserved: '256M',
       memoryLimit: '1.5 GiB',
@@ -118,8 +123,17 @@ describe('errors name the field', () => {
     [{ other: '{' }, 'other', 'json'],
     [{ other: '{"task":null}' }, 'other', 'ownField'],
     [{ other: '{"task":{"container":{"image":"x"}}}' }, 'other', 'ownField'],
-    [{ env: 'A=1\nA=2' }, 'env', 'envTwice'],
-    [{ env: 'no equals' }, 'env', 'envLine'],
+    [
+      {
+        env: [
+          { name: 'A', value: '1' },
+          { name: 'A', value: '2' },
+        ],
+      },
+      'env',
+      'envTwice',
+    ],
+    [{ env: [{ name: 'a b', value: '' }] }, 'env', 'envName'],
     [{ labels: '=x' }, 'labels', 'labelLine'],
     [{ ports: [{ published: '70000', target: '80', protocol: 'tcp', mode: 'ingress' }] }, 'ports', 'port'],
     [{ mounts: [{ type: 'volume', source: 'a', target: 'rel', readOnly: false }] }, 'mounts', 'target'],

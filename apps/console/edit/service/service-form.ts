@@ -2,10 +2,11 @@ import type { RebalanceChoice } from '@skep/model/rebalance-label';
 
 import type { MountRow } from './mount-rows.ts';
 import type { NetworkRow } from './network-rows.ts';
-import type { OptionErrorCode } from './option-text.ts';
+import { linesOf, type OptionErrorCode } from './option-text.ts';
 import type { RouteError, RouteRow } from './route-rows.ts';
 import { optionValues, type OptionValues } from './spec-options.ts';
 import { PRESET_NAMES, UPDATE_PRESETS } from './update-presets.ts';
+import { variableRowOf, type VariableError, type VariableRow } from './variable-rows.ts';
 
 export interface PortRow {
   readonly published: string;
@@ -22,6 +23,8 @@ export interface PayloadRow {
   readonly target: string;
   /** The owner and mode of the file, unless they are the defaults. The form preserves them. */
   readonly access?: { readonly uid: string; readonly gid: string; readonly mode: number };
+  /** A new value of the secret. It is never stored in a draft. */
+  readonly value?: string;
 }
 
 /** The state of the deploy form. Fields are strings, so that partial input is never lost or normalized. */
@@ -36,8 +39,7 @@ export interface ServiceForm extends OptionValues {
   /** The route labels, which `labels` does not list. */
   readonly routes: readonly RouteRow[];
   readonly ports: readonly PortRow[];
-  /** `NAME=value` per line, as in a .env file. */
-  readonly env: string;
+  readonly env: readonly VariableRow[];
   readonly cpuReserved: string;
   readonly memoryReserved: string;
   readonly cpuLimit: string;
@@ -71,7 +73,7 @@ export const EMPTY_FORM: ServiceForm = {
   timeZone: '',
   routes: [],
   ports: [],
-  env: '',
+  env: [],
   cpuReserved: '',
   memoryReserved: '',
   cpuLimit: '',
@@ -93,15 +95,16 @@ export const EMPTY_FORM: ServiceForm = {
   other: '',
 };
 
-/** A draft of an earlier version names its update policy in `update`, and lists its networks by name. */
-type Draft = Omit<ServiceForm, 'networks'> & {
+/** A draft of an earlier version names its update policy in `update`, lists its networks by name, and has its variables as text. */
+type Draft = Omit<ServiceForm, 'networks' | 'env'> & {
+  readonly env?: readonly VariableRow[] | string;
   readonly update?: string;
   readonly networks?: readonly (NetworkRow | string)[];
 };
 
 function isCurrent(draft: Draft): draft is ServiceForm {
   const hasRows = draft.networks?.every((row) => typeof row !== 'string') ?? false;
-  return hasRows && Object.keys(EMPTY_FORM).every((field) => field in draft);
+  return hasRows && typeof draft.env !== 'string' && Object.keys(EMPTY_FORM).every((field) => field in draft);
 }
 
 /** Converts the draft of an earlier version, and adds the fields that it lacks. */
@@ -109,10 +112,12 @@ export function completeForm(draft: Draft): ServiceForm {
   if (isCurrent(draft)) {
     return draft;
   }
-  const { update, networks = [], ...fields } = draft;
+  const { update, networks = [], env = [], ...fields } = draft;
   const preset = PRESET_NAMES.find((name) => name === update) ?? 'balanced';
   const rows = networks.map((row) => (typeof row === 'string' ? { name: row } : row));
-  return { ...EMPTY_FORM, ...UPDATE_PRESETS[preset], ...fields, networks: rows };
+  const unquoted = (line: string) => line.replace(/^export\s+/, '').replace(/^([^=]*=)(["'])(.*)\2$/, '$1$3');
+  const variables = typeof env === 'string' ? linesOf(env).map((line) => variableRowOf(unquoted(line))) : env;
+  return { ...EMPTY_FORM, ...UPDATE_PRESETS[preset], ...fields, networks: rows, env: variables };
 }
 
 export type FormField = keyof ServiceForm;
@@ -127,8 +132,8 @@ export interface FormError {
     | 'port'
     | 'target'
     | 'fileMode'
-    | 'envLine'
-    | 'envTwice'
+    | 'secretValue'
+    | VariableError['code']
     | 'labelLine'
     | 'routeLabel'
     | RouteError['code']

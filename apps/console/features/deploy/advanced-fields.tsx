@@ -1,6 +1,5 @@
 'use client';
 
-import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { REBALANCE_CHOICES } from '@skep/model/rebalance-label';
@@ -13,25 +12,16 @@ import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { CreateInPlace } from './create-in-place.tsx';
 import { ErrorLine, MountRows, PayloadRows } from './field-rows.tsx';
+import { ResourceFields, type FormParts } from './form-parts.tsx';
 import { NetworkRows } from './network-fields.tsx';
-import type { FormParts } from './option-fields.tsx';
 import { Section } from './section.tsx';
 
-/** Keys of the form's string fields. */
-export type TextKey = {
-  [K in keyof ServiceForm]: ServiceForm[K] extends string ? K : never;
-}[keyof ServiceForm];
-
-interface AdvancedFieldsProps extends FormParts {
-  readonly text: (key: TextKey, extra?: { readonly mono?: boolean; readonly example?: string }) => ReactNode;
-}
-
-export function AdvancedFields({ text, ...parts }: AdvancedFieldsProps) {
+export function AdvancedFields(parts: FormParts) {
   const t = useTranslations('deploy');
-  const { form, change, errors } = parts;
+  const { form, change, errors, text } = parts;
   return (
     <Panel title={t('advanced')} isFlush>
-      <ResourcesSection text={text} {...parts} />
+      <ResourcesSection {...parts} />
       <NetworksSection {...parts} />
       <Section
         part="storage"
@@ -52,7 +42,7 @@ export function AdvancedFields({ text, ...parts }: AdvancedFieldsProps) {
         summary={[form.healthCommand]}
         group="health"
       >
-        {text('healthCommand', { mono: true, example: 'wget -qO- http://localhost:8080/health' })}
+        {text('healthCommand', 'wget -qO- http://localhost:8080/health')}
       </Section>
       {form.mode === 'job' ? null : <UpdateSections {...parts} />}
       <RestartSection {...parts} />
@@ -64,9 +54,9 @@ export function AdvancedFields({ text, ...parts }: AdvancedFieldsProps) {
         summary={[form.command, form.args, form.user]}
         group="command"
       >
-        {text('command', { mono: true })}
-        {text('args', { mono: true, example: '--verbose --port 8080' })}
-        {text('user', { mono: true, example: '1000:1000' })}
+        {text('command')}
+        {text('args', '--verbose --port 8080')}
+        {text('user', '1000:1000')}
       </Section>
       <Section title={t('sections.security')} parts={parts} group="security" />
       <Section title={t('sections.logging')} parts={parts} group="logging" />
@@ -112,7 +102,7 @@ function Lines({ field, example, form, change, errors, mark }: LinesProps) {
   );
 }
 
-function ResourcesSection({ text, ...parts }: AdvancedFieldsProps) {
+function ResourcesSection(parts: FormParts) {
   const t = useTranslations('deploy');
   const { form } = parts;
   return (
@@ -129,12 +119,7 @@ function ResourcesSection({ text, ...parts }: AdvancedFieldsProps) {
       ]}
       group="resources"
     >
-      <div className="grid gap-4 sm:grid-cols-2">
-        {text('cpuReserved', { mono: true, example: '0.25' })}
-        {text('memoryReserved', { mono: true, example: '256M' })}
-        {text('cpuLimit', { mono: true, example: '1' })}
-        {text('memoryLimit', { mono: true, example: '512M' })}
-      </div>
+      <ResourceFields {...parts} />
     </Section>
   );
 }
@@ -177,9 +162,7 @@ function NetworksSection(parts: FormParts) {
 
 function PayloadsSection(parts: FormParts) {
   const t = useTranslations('deploy');
-  const { form, change, errors } = parts;
-  const secrets = useRows('secrets');
-  const configs = useRows('configs');
+  const { form } = parts;
   return (
     <Section
       title={t('sections.payloads')}
@@ -187,33 +170,8 @@ function PayloadsSection(parts: FormParts) {
       fields={['secrets', 'configs']}
       summary={[...form.secrets, ...form.configs].map(({ name }) => name)}
     >
-      <PayloadRows
-        label={t('fields.secrets')}
-        choices={secrets}
-        chosen={form.secrets}
-        prefix="/run/secrets/"
-        hasVariables
-        error={errors.secrets}
-        onChange={(chosen) => change({ secrets: chosen })}
-      >
-        <CreateInPlace
-          kind="secret"
-          onCreated={(secret) => change({ secrets: [...form.secrets, { ...secret, target: '' }] })}
-        />
-      </PayloadRows>
-      <PayloadRows
-        label={t('fields.configs')}
-        choices={configs}
-        chosen={form.configs}
-        prefix="/"
-        error={errors.configs}
-        onChange={(chosen) => change({ configs: chosen })}
-      >
-        <CreateInPlace
-          kind="config"
-          onCreated={(config) => change({ configs: [...form.configs, { ...config, target: '' }] })}
-        />
-      </PayloadRows>
+      <PayloadRows kind="secret" {...parts} />
+      <PayloadRows kind="config" {...parts} />
     </Section>
   );
 }

@@ -11,6 +11,7 @@ import type { Conflict } from '../../edit/changes/rebase.ts';
 import { formatShortChange } from '../../edit/changes/short-change.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
+import type { EditorState } from '../../edit/service/staged-changes.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
@@ -20,13 +21,6 @@ import { MergeFields } from './merge-fields.tsx';
 
 /** Maximum number of revisions searched for the authors of concurrent changes. */
 const REVISIONS_MAX = 20;
-
-/** Editor state: the form, and the values and version that it is based on. */
-export interface EditorState {
-  readonly form: ServiceForm;
-  readonly base: ServiceForm;
-  readonly version: number;
-}
 
 interface ConcurrentChangesProps {
   readonly service: ServiceRow;

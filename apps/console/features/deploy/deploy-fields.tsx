@@ -1,62 +1,22 @@
 'use client';
 
-import { Undo2 } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import { isDeepEqual } from '@skep/kernel/deep-equal';
-
-import { nameFromImage, type ServiceForm } from '../../edit/service/service-form.ts';
-import { IconButton } from '../../ui/controls/button.tsx';
-import { StepperField, TextAreaField, TextField } from '../../ui/controls/field.tsx';
+import { nameFromImage } from '../../edit/service/service-form.ts';
+import { TextField } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
-import { AdvancedFields, type TextKey } from './advanced-fields.tsx';
-import type { FieldErrors } from './field-errors.ts';
+import { AdvancedFields } from './advanced-fields.tsx';
 import { PortRows } from './field-rows.tsx';
+import { CronFields, ReplicasField, useFormParts, type FormProps } from './form-parts.tsx';
 import { ImageField } from './image-field.tsx';
-import { OptionFields, type ChangeMark } from './option-fields.tsx';
+import { OptionFields } from './option-fields.tsx';
 import { RouteRows } from './route-fields.tsx';
+import { VariableRows } from './variable-rows.tsx';
 
-interface FieldsProps {
-  readonly form: ServiceForm;
-  readonly onChange: (form: ServiceForm) => void;
-  readonly errors: FieldErrors;
-  /** Initial values of an existing service. If set, changed fields are marked and the name is read-only. */
-  readonly base?: ServiceForm;
-}
-
-export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
+export function DeployFields(props: FormProps) {
   const t = useTranslations('deploy');
-  const s = useTranslations('services');
-  const change = (part: Partial<ServiceForm>) => {
-    onChange({ ...form, ...part });
-  };
-  const isDirty = (key: keyof ServiceForm) => base !== undefined && !isDeepEqual(base[key], form[key]);
-  const mark = (key: keyof ServiceForm): ChangeMark => ({
-    isDirty: isDirty(key),
-    aside:
-      base !== undefined && isDirty(key) ? (
-        <IconButton
-          label={t('revertField')}
-          className="-my-1.5"
-          onClick={() => {
-            onChange({ ...form, [key]: base[key] });
-          }}
-        >
-          <Undo2 size={14} strokeWidth={1.75} />
-        </IconButton>
-      ) : undefined,
-  });
-  const text = (key: TextKey, extra: { readonly mono?: boolean; readonly example?: string } = {}) => (
-    <TextField
-      label={t(`fields.${key}`)}
-      {...mark(key)}
-      hint={t.has(`hints.${key}` as 'hints.image') ? t(`hints.${key}` as 'hints.image') : undefined}
-      error={errors[key]}
-      {...extra}
-      value={form[key]}
-      onChange={(text) => change({ [key]: text })}
-    />
-  );
+  const parts = useFormParts(props);
+  const { form, base, errors, change, mark } = parts;
   return (
     <>
       <Panel title={t('general')}>
@@ -101,37 +61,12 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
                 ))}
               </div>
             </fieldset>
-            {form.mode === 'replicated' ? (
-              <StepperField
-                label={s('replicas')}
-                error={errors.replicas}
-                {...mark('replicas')}
-
-                lessLabel={s('fewerReplicas')}
-                moreLabel={s('moreReplicas')}
-                value={form.replicas}
-                onChange={(replicas) => {
-                  change({ replicas });
-                }}
-              />
-            ) : null}
+            {form.mode === 'replicated' ? <ReplicasField {...parts} /> : null}
             <p className="-mt-3 basis-full text-xs text-muted">{t('hints.mode')}</p>
           </div>
-          {form.mode === 'job' ? (
-            <div className="grid gap-4 sm:grid-cols-2">
-              {text('schedule', { mono: true, example: '30 3 * * *' })}
-              {text('timeZone', { mono: true, example: 'Europe/Paris' })}
-            </div>
-          ) : null}
-          {form.mode === 'job' ? (
-            <OptionFields group="job" form={form} change={change} errors={errors} mark={mark} />
-          ) : null}
-          <RouteRows
-            form={form}
-            errors={errors}
-            mark={mark('routes')}
-            onChange={(routes) => change({ routes })}
-          />
+          {form.mode === 'job' ? <CronFields {...parts} /> : null}
+          {form.mode === 'job' ? <OptionFields group="job" {...parts} /> : null}
+          <RouteRows {...parts} />
           <PortRows
             ports={form.ports}
             error={errors.ports}
@@ -139,20 +74,15 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
               change({ ports });
             }}
           />
-          <TextAreaField
-            label={t('fields.env')}
-            hint={t('hints.env')}
+          <VariableRows
+            rows={form.env}
+            base={base?.env}
             error={errors.env}
-            {...mark('env')}
-
-            rows={4}
-            example="LOG_LEVEL=info"
-            value={form.env}
-            onChange={(text) => change({ env: text })}
+            onChange={(env) => change({ env })}
           />
         </div>
       </Panel>
-      <AdvancedFields form={form} change={change} errors={errors} text={text} mark={mark} />
+      <AdvancedFields {...parts} />
     </>
   );
 }

@@ -5,7 +5,6 @@ import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Plan } from '@skep/contract';
-import type { ServiceSpec } from '@skep/model';
 
 import { call, useSyncedCall } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
@@ -14,12 +13,12 @@ import { PlanDuration } from '../../components/changes/plan-duration.tsx';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { PlanRegion } from '../../components/changes/plan-region.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
-import { applyPatch, diffPatch, type Patch } from '../../edit/changes/patch.ts';
-import { fromSpec } from '../../edit/service/form-from-spec.ts';
+import { diffPatch } from '../../edit/changes/patch.ts';
 import { toSpec } from '../../edit/service/form-to-spec.ts';
 import { prefilledFields } from '../../edit/service/prefill.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import { completeForm, type ServiceForm } from '../../edit/service/service-form.ts';
+import { editedSpec, type EditorState } from '../../edit/service/staged-changes.ts';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { stackOf, type ServiceRow } from '../../live/rows.ts';
 import { useCrumbs } from '../../navigation/crumbs.ts';
@@ -32,9 +31,10 @@ import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useUserDraft } from '../session/use-user-draft.ts';
-import { ConcurrentChanges, type EditorState } from './concurrent-changes.tsx';
+import { ConcurrentChanges } from './concurrent-changes.tsx';
 import { DeployFields } from './deploy-fields.tsx';
 import { focusFirstError, useFieldErrors } from './field-errors.ts';
+import { useFormOf } from './form-parts.tsx';
 
 const PLAN_DEBOUNCE_MS = 400;
 
@@ -64,16 +64,9 @@ export function EditScreen() {
   );
 }
 
-function useForm(service: ServiceRow): ServiceForm {
-  const networks = useRows('networks');
-  return useMemo(
-    () => fromSpec(service.spec, (target) => networks.find(({ id }) => id === target)?.spec.name ?? target),
-    [service.spec, networks],
-  );
-}
-
 function ServiceEditor({ service }: { readonly service: ServiceRow }) {
-  const live = useForm(service);
+  const formOf = useFormOf();
+  const live = useMemo(() => formOf(service), [formOf, service]);
   const search = useSearchParams();
   const [proposed] = useState(() => prefilledFields(search));
   const [initial] = useState<EditorState>(() => ({
@@ -126,11 +119,11 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
   const { form, base } = value;
   const { errors } = useMemo(() => toSpec(form), [form]);
   // The patch applies the user's changes on top of the live spec, even if the form has not been rebased yet.
-  const patch = useMemo(
-    () => diffPatch(toSpec(live).spec, toSpec(rebaseForm(base, live, form).value).spec),
-    [base, live, form],
+  const desired = useMemo(
+    () => editedSpec(service.spec, live, rebaseForm(base, live, form).value),
+    [service.spec, base, live, form],
   );
-  const desired = useMemo(() => applyPatch(service.spec, patch) as ServiceSpec, [service.spec, patch]);
+  const patch = diffPatch(service.spec, desired);
   const isChanged = Object.keys(patch).length > 0;
   const planQuery = usePlanQuery<Plan>(
     errors.length > 0 || !isChanged ? undefined : JSON.stringify(desired),
@@ -141,7 +134,7 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
     await syncedCall('patchService', {
       params: { service: service.id },
       query: { version: service.version },
-      body: withCompleteLists(patch, desired),
+      body: patch,
     });
     return true;
   });
@@ -207,24 +200,5 @@ function Form({ service, live, value, onChange, onDone }: FormProps) {
         </Panel>
       </div>
     </form>
-  );
-}
-
-/** A merge patch replaces lists, so this sends complete entries, including the fields that the form does not show. */
-function withCompleteLists(patch: Patch, desired: unknown): Patch {
-  return Object.fromEntries(
-    Object.entries(patch).map(([key, value]) => {
-      const desiredValue =
-        typeof desired === 'object' && desired !== null
-          ? (desired as Readonly<Record<string, unknown>>)[key]
-          : undefined;
-      if (Array.isArray(value)) {
-        return [key, desiredValue];
-      }
-      return [
-        key,
-        typeof value === 'object' && value !== null ? withCompleteLists(value as Patch, desiredValue) : value,
-      ];
-    }),
   );
 }

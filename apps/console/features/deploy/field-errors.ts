@@ -16,11 +16,11 @@ export interface FieldErrors extends Partial<Record<FormField, string>> {
 export function useFieldErrors(
   form: ServiceForm,
   clientErrors: readonly FormError[],
-  plan: QueryResult<Plan>,
-  submitError: unknown,
+  plan?: QueryResult<Plan>,
+  submitError?: unknown,
 ): FieldErrors {
   const t = useTranslations('deploy');
-  const serverErrors = [plan.error, submitError].flatMap((error) => toProblem(error).errors ?? []);
+  const serverErrors = [plan?.error, submitError].flatMap((error) => toProblem(error).errors ?? []);
   const fields: FieldErrors = {};
   const add = (field: FormField, message: string, label: string | undefined) => {
     if (field === 'routes' && fields.routes === undefined) {
@@ -31,7 +31,7 @@ export function useFieldErrors(
   for (const { field, code, detail, label } of clientErrors) {
     add(field, t(`errors.${code}`, { detail }), label);
   }
-  for (const { path, message } of [...serverErrors, ...(plan.data?.blockers ?? [])]) {
+  for (const { path, message } of [...serverErrors, ...(plan?.data?.blockers ?? [])]) {
     const field = fieldOfPath(path, form.routes.length > 0);
     if (field !== undefined) {
       add(field, message, routeLabelOfPath(path));

@@ -9,8 +9,11 @@ import { VARIABLE_TARGET_PREFIX, secretVariableOf } from '@skep/model/secret-var
 
 import { tmpfsErrorOf, type MountRow } from '../../edit/service/mount-rows.ts';
 import type { PayloadRow, PortRow } from '../../edit/service/service-form.ts';
+import { useRows } from '../../live/live.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Select, TextInput } from '../../ui/controls/field.tsx';
+import { CreateInPlace } from './create-in-place.tsx';
+import type { FormParts } from './form-parts.tsx';
 import { MountOptions } from './mount-options.tsx';
 
 export function replaceAt<T>(items: readonly T[], index: number, part: Partial<T>): readonly T[] {
@@ -200,36 +203,28 @@ export function MountRows({
   );
 }
 
-interface PayloadRowsProps extends RowsProps<PayloadRow> {
-  readonly label: string;
-  readonly choices: readonly { readonly id: string; readonly spec: { readonly name: string } }[];
-  readonly chosen: readonly PayloadRow[];
-  /** Directory in the container for a relative target. */
-  readonly prefix: string;
-  /** A target can be an environment variable. One object can then be chosen several times. */
-  readonly hasVariables?: boolean;
-  /** The button that creates one. */
-  readonly children: ReactNode;
+interface PayloadRowsProps extends FormParts {
+  readonly kind: 'secret' | 'config';
+  /** More controls of a row. */
+  readonly extra?: (row: PayloadRow, onChange: (row: PayloadRow) => void) => ReactNode;
 }
 
 /** The target of one secret or config: a file, or for a secret an environment variable. */
 function PayloadTarget({
   row,
-  prefix,
-  hasVariables,
+  isSecret,
   onChange,
 }: {
   readonly row: PayloadRow;
-  readonly prefix: string;
-  readonly hasVariables: boolean;
+  readonly isSecret: boolean;
   readonly onChange: (target: string) => void;
 }) {
   const t = useTranslations('deploy');
-  const variable = hasVariables ? secretVariableOf(row.target) : undefined;
+  const variable = isSecret ? secretVariableOf(row.target) : undefined;
   const suggested = row.name.toUpperCase().replace(/\W/g, '_').replace(/^\d/, '_$&');
   return (
     <>
-      {hasVariables ? (
+      {isSecret ? (
         <Select
           aria-label={t('secretTypeOf', { name: row.name })}
           className="w-auto!"
@@ -243,7 +238,7 @@ function PayloadTarget({
         </Select>
       ) : null}
       <span aria-hidden="true" className="text-muted">
-        → {variable === undefined ? prefix : '$'}
+        → {variable === undefined ? (isSecret ? '/run/secrets/' : '/') : '$'}
       </span>
       <TextInput
         mono
@@ -259,18 +254,15 @@ function PayloadTarget({
   );
 }
 
-export function PayloadRows({
-  label,
-  choices,
-  chosen,
-  prefix,
-  hasVariables = false,
-  error,
-  onChange,
-  children,
-}: PayloadRowsProps) {
+export function PayloadRows({ kind, form, errors, change, mark, extra }: PayloadRowsProps) {
   const t = useTranslations('deploy');
-  const available = choices.filter((choice) => hasVariables || !chosen.some(({ id }) => id === choice.id));
+  const field = `${kind}s` as const;
+  const [label, chosen, choices] = [t(`fields.${field}`), form[field], useRows(field)];
+  const onChange = (rows: readonly PayloadRow[]) => change({ [field]: rows });
+  // A secret can be both a file and a variable, so it can be chosen several times.
+  const available = choices.filter(
+    (choice) => kind === 'secret' || !chosen.some(({ id }) => id === choice.id),
+  );
   return (
     <fieldset>
       <legend className="mb-1 font-medium">{label}</legend>
@@ -280,10 +272,10 @@ export function PayloadRows({
             <code className="min-w-32">{row.name}</code>
             <PayloadTarget
               row={row}
-              prefix={prefix}
-              hasVariables={hasVariables}
+              isSecret={kind === 'secret'}
               onChange={(target) => onChange(replaceAt(chosen, index, { target }))}
             />
+            {extra?.(row, (next) => onChange(chosen.with(index, next)))}
             <IconButton
               label={t('removePayload', { name: row.name })}
               onClick={() => onChange(without(chosen, index))}
@@ -313,10 +305,14 @@ export function PayloadRows({
               ))}
             </Select>
           )}
-          {children}
+          <CreateInPlace
+            kind={kind}
+            onCreated={(created) => onChange([...chosen, { ...created, target: '' }])}
+          />
+          {mark(field).aside}
         </div>
       </div>
-      <ErrorLine error={error} />
+      <ErrorLine error={errors[field]} />
     </fieldset>
   );
 }

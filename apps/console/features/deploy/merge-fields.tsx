@@ -4,6 +4,7 @@ import clsx from 'clsx';
 import { useTranslations } from 'use-intl';
 
 import { isDeepEqual } from '@skep/kernel/deep-equal';
+import { isRecord } from '@skep/kernel/json';
 
 import type { Conflict } from '../../edit/changes/rebase.ts';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
@@ -72,7 +73,9 @@ function asText(value: unknown): string {
   if (typeof value === 'string') {
     return value;
   }
-  return Array.isArray(value)
-    ? value.map((item) => (typeof item === 'string' ? item : JSON.stringify(item))).join('\n')
-    : JSON.stringify(value);
+  if (isRecord(value) && 'value' in value) {
+    // The row of a secret can hold its new value, which is never shown.
+    return 'id' in value ? String(value['name']) : `${String(value['name'])}=${asText(value['value'])}`;
+  }
+  return Array.isArray(value) ? value.map(asText).join('\n') : JSON.stringify(value);
 }

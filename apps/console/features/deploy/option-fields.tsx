@@ -1,26 +1,11 @@
 'use client';
 
-import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { optionsIn, type OptionEntry, type OptionGroup } from '../../edit/service/spec-options.ts';
 import { Checkbox, TextAreaField, TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
-import type { FieldErrors } from './field-errors.ts';
-
-/** Marks a changed field and offers to reset it. */
-export interface ChangeMark {
-  readonly isDirty: boolean;
-  readonly aside: ReactNode;
-}
-
-export interface FormParts {
-  readonly form: ServiceForm;
-  readonly change: (part: Partial<ServiceForm>) => void;
-  readonly errors: FieldErrors;
-  readonly mark: (key: keyof ServiceForm) => ChangeMark;
-}
+import type { FormParts } from './form-parts.tsx';
 
 const SINGLE_LINE: ReadonlySet<string> = new Set(['text', 'duration', 'count', 'ratio']);
 

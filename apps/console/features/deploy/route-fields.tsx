@@ -13,28 +13,20 @@ import {
   type RouteField,
   type RouteRow,
 } from '../../edit/service/route-rows.ts';
-import { type ServiceForm } from '../../edit/service/service-form.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { TextInput } from '../../ui/controls/field.tsx';
-import type { FieldErrors } from './field-errors.ts';
 import { ErrorLine, replaceAt, without } from './field-rows.tsx';
-import type { ChangeMark } from './option-fields.tsx';
+import type { FormParts } from './form-parts.tsx';
 import type { OptionsProps } from './route-options.tsx';
 
 const RouteOptions = lazyNamed(async () => (await import('./route-options.tsx')).RouteOptions);
 
-interface RouteRowsProps {
-  readonly form: ServiceForm;
-  readonly errors: FieldErrors;
-  readonly mark: ChangeMark;
-  readonly onChange: (rows: readonly RouteRow[]) => void;
-}
-
 const isBlank = ({ name, values }: RouteRow): boolean => name === '' && Object.keys(values).length === 0;
 
 /** Editable routes. A service without any shows one empty row, so that a domain takes a single field. */
-export function RouteRows({ form, errors, mark, onChange }: RouteRowsProps) {
+export function RouteRows({ form, errors, ...parts }: FormParts) {
+  const mark = parts.mark('routes');
   const t = useTranslations('deploy');
   const id = useId();
   const rows = form.routes.length === 0 ? [newRoute([])] : form.routes;
@@ -42,7 +34,7 @@ export function RouteRows({ form, errors, mark, onChange }: RouteRowsProps) {
   const located = locateLabel(rows, routeLabel);
   const { endpoint } = toSpec(form).spec;
   const change = (next: readonly RouteRow[]) =>
-    onChange(next.length === 1 && next.every(isBlank) ? [] : next);
+    parts.change({ routes: next.length === 1 && next.every(isBlank) ? [] : next });
   return (
     <div role="group" aria-labelledby={id} className="relative">
       {mark.isDirty ? (

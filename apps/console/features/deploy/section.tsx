@@ -8,7 +8,8 @@ import { useTranslations } from 'use-intl';
 import type { FormField } from '../../edit/service/service-form.ts';
 import { optionsIn, type OptionGroup } from '../../edit/service/spec-options.ts';
 import type { FormPart } from '../../navigation/pages.ts';
-import { OptionFields, type FormParts } from './option-fields.tsx';
+import type { FormParts } from './form-parts.tsx';
+import { OptionFields } from './option-fields.tsx';
 
 interface SectionProps {
   /** Value of the `part` URL parameter that opens this section. */

@@ -43,14 +43,18 @@ export function useDrafts(): readonly OpenDraft[] {
             return target.name === ''
               ? [{ key, kind: 'stack', name: undefined, href: routes.newStack() }]
               : [{ key, kind: 'stack', name: target.name, href: routes.newStack({ from: target.name }) }];
+          case 'staged-stack':
+            return [{ key, kind: 'stack', name: target.name, href: routes.stack({ name: target.name }) }];
           case 'service':
+          case 'staged-service':
           case 'text': {
             const name = services.find(({ id }) => id === target.id)?.spec.name;
             if (name === undefined) {
               return [];
             }
-            const isText = target.kind === 'text';
-            const href = isText ? routes.service({ name, tab: 'yaml' }) : routes.deploy({ service: name });
+            const tab = target.kind === 'text' ? 'yaml' : 'variables';
+            const href =
+              target.kind === 'service' ? routes.deploy({ service: name }) : routes.service({ name, tab });
             return [{ key, kind: 'service', name, href }];
           }
           case undefined:

@@ -6,10 +6,9 @@ import { useTranslations } from 'use-intl';
 
 import { formatHost } from '@skep/kernel/host-port';
 import { hasPeerDiscovery } from '@skep/model/peer-discovery';
-import { hasSecretVariables, secretVariableOf } from '@skep/model/secret-variables';
 import { isSidecar } from '@skep/model/sidecar';
 
-import { EnvironmentFacts, MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
+import { MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -40,11 +39,6 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
         <Fact name={t('user')}>{container.user ?? <FromImage />}</Fact>
         <Fact name={t('directory')}>{container.dir ?? <FromImage />}</Fact>
         <Fact name={t('stopGrace')}>{duration((container.stopGracePeriodNs ?? 10e9) / 1e6)}</Fact>
-      </Section>
-      <Section service={name} section="environment">
-        {(container.env ?? []).length === 0 && !hasSecretVariables(container) ? <EmptyFact /> : null}
-        <EnvironmentFacts env={container.env} />
-        <SecretVariables container={container} />
       </Section>
       <Section service={name} section="ports">
         {(spec.endpoint?.ports ?? []).length === 0 ? (
@@ -92,7 +86,7 @@ const FORM_PARTS = ['command', 'health', 'storage'] as const;
 
 interface SectionProps {
   readonly service: string;
-  readonly section: 'command' | 'environment' | 'ports' | 'health' | 'storage' | 'payloads' | 'labels';
+  readonly section: 'command' | 'ports' | 'health' | 'storage' | 'configs' | 'labels';
   readonly children: ReactNode;
 }
 
@@ -142,18 +136,6 @@ function FromImage() {
 }
 
 type Container = ServiceRow['spec']['task']['container'];
-
-function SecretVariables({ container }: { readonly container: Container }) {
-  const t = useTranslations('service');
-  return (container.secrets ?? []).map(({ secretName, file }) => {
-    const variable = secretVariableOf(file.name);
-    return variable === undefined ? null : (
-      <Fact key={variable} name={<code className="break-all">{variable}</code>}>
-        <span className="text-muted">{t('fromSecret')}</span> <code>{secretName}</code>
-      </Fact>
-    );
-  });
-}
 
 /** The DNS names of the slots. Only overlay networks have them. */
 function SlotNames({ spec }: Pick<ServiceRow, 'spec'>) {
@@ -210,13 +192,8 @@ function StorageSections({ name, container }: { readonly name: string; readonly 
         {(container.mounts ?? []).length === 0 ? <EmptyFact /> : null}
         <MountFacts mounts={container.mounts} />
       </Section>
-      <Section service={name} section="payloads">
-        {(container.secrets ?? []).length + (container.configs ?? []).length === 0 ? <EmptyFact /> : null}
-        {(container.secrets ?? []).map((secret) => (
-          <Fact key={secret.file.name} name={t('secret')}>
-            <code>{secret.secretName}</code> → <code>{secret.file.name}</code>
-          </Fact>
-        ))}
+      <Section service={name} section="configs">
+        {(container.configs ?? []).length === 0 ? <EmptyFact /> : null}
         {(container.configs ?? []).map((config) => (
           <Fact key={config.configId} name={t('config')}>
             <code>{config.configName}</code> → <code>{config.file.name}</code>

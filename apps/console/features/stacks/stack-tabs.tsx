@@ -1,13 +1,12 @@
 'use client';
 
-import { useSearchParams } from 'next/navigation';
 import type { ReactNode } from 'react';
-import { useTranslations } from 'use-intl';
 
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
-import type { Tab } from '../../ui/layout/page.tsx';
+import { PageFill } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
+import { editingTabOf, useApplicationTabs, type ApplicationTabs } from '../editing/application-tabs.tsx';
 import type { StackDriftState } from './use-stack-drift.ts';
 import type { StackSummary } from './use-stacks.ts';
 
@@ -18,26 +17,30 @@ const StackDeployments = lazyNamed(async () => (await import('./stack-deployment
 const StackGit = lazyNamed(async () => (await import('./git/stack-git.tsx')).StackGit);
 const StackRevisions = lazyNamed(async () => (await import('./stack-revisions.tsx')).StackRevisions);
 const StackSource = lazyNamed(async () => (await import('./stack-source.tsx')).StackSource);
-
-const TABS = ['overview', 'deployments', 'source', 'revisions', 'git', 'backups'] as const;
-type TabKey = (typeof TABS)[number];
+const ApplicationEditor = lazyNamed(
+  async () => (await import('../editing/application-editor.tsx')).ApplicationEditor,
+);
+const LogViewer = lazyNamed(async () => (await import('../../components/logs/log-viewer.tsx')).LogViewer);
 
 /** Returns the tabs of a stack, and the one that the URL selects. */
-export function useStackTabs({ name }: StackSummary): { tab: TabKey; tabs: readonly Tab[] } {
-  const t = useTranslations('stacks');
-  const requested = useSearchParams().get('tab');
-  return {
-    tab: TABS.find((key) => key === requested) ?? 'overview',
-    tabs: TABS.map((key) => ({
-      key,
-      label: t(`tabs.${key}`),
-      href: routes.stack(key === 'overview' ? { name } : { name, tab: key }),
-    })),
-  };
+export function useStackTabs({ name, stack }: StackSummary): ApplicationTabs {
+  return useApplicationTabs(
+    [
+      ['overview'],
+      ['deployments', 'revisions'],
+      ['logs'],
+      ['variables'],
+      ['domains'],
+      ['scaling'],
+      ['backups'],
+      stack?.git === undefined ? ['source', 'git'] : ['git', 'source'],
+    ],
+    (tab) => routes.stack({ name, tab }),
+  );
 }
 
 interface StackTabBodyProps {
-  readonly tab: TabKey;
+  readonly tab: ApplicationTabs['tab'];
   readonly summary: StackSummary;
   readonly drift: StackDriftState;
   readonly overview: ReactNode;
@@ -45,22 +48,38 @@ interface StackTabBodyProps {
 
 export function StackTabBody({ tab, summary, drift, overview }: StackTabBodyProps) {
   const { name, stack } = summary;
+  const { view, viewSwitch } = useStackTabs(summary);
   return (
-    <LazyBoundary fallback={<Loading />}>
-      {tab === 'overview' ? overview : null}
-      {tab === 'source' ? (
-        <StackSource
-          key={name}
-          name={name}
-          revision={stack?.revision}
-          services={summary.services}
-          drift={drift}
-        />
-      ) : null}
-      {tab === 'deployments' ? <StackDeployments key={name} name={name} stack={stack} /> : null}
-      {tab === 'revisions' ? <StackRevisions key={name} name={name} current={stack?.revision} /> : null}
-      {tab === 'git' ? <StackGit key={name} name={name} stack={stack} /> : null}
-      {tab === 'backups' ? <StackBackups key={name} stack={name} exists /> : null}
-    </LazyBoundary>
+    <>
+      {viewSwitch}
+      <LazyBoundary fallback={<Loading />}>
+        {view === 'overview' ? overview : null}
+        {view === 'source' ? (
+          <StackSource
+            key={name}
+            name={name}
+            revision={stack?.revision}
+            services={summary.services}
+            drift={drift}
+          />
+        ) : null}
+        {view === 'deployments' ? <StackDeployments key={name} name={name} stack={stack} /> : null}
+        {view === 'revisions' ? <StackRevisions key={name} name={name} current={stack?.revision} /> : null}
+        {view === 'git' ? <StackGit key={name} name={name} stack={stack} /> : null}
+        {view === 'backups' ? <StackBackups key={name} stack={name} exists /> : null}
+        {view === 'logs' ? (
+          <PageFill>
+            <LogViewer
+              select={{ stacks: [name], previous: true }}
+              name={name}
+              endedHref={routes.endedTasks({ stack: name })}
+            />
+          </PageFill>
+        ) : null}
+      </LazyBoundary>
+      <LazyBoundary fallback={editingTabOf(tab) && <Loading />}>
+        <ApplicationEditor key={name} stack={name} tab={editingTabOf(tab)} />
+      </LazyBoundary>
+    </>
   );
 }

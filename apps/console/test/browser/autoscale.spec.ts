@@ -1,5 +1,6 @@
 import { axeViolations } from './axe.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
+import { confirmReview, deployStaged } from './staged.ts';
 
 test.use({ scenario: 'empty' });
 
@@ -7,8 +8,8 @@ test('enables autoscaling, shows its status, and disables it', async ({ context,
   await signIn(context, manager);
   const body = { name: 'shop', labels: { team: 'a' }, task: { container: { image: 'nginx:1.30' } } };
   await manager.admin.call('createService', { body: { ...body, mode: { type: 'replicated', replicas: 1 } } });
-  await openLive(page, '/service?name=shop');
-  await page.getByRole('button', { name: 'Enable autoscaling…' }).click();
+  await openLive(page, '/service?name=shop&tab=scaling');
+  await page.getByRole('checkbox', { name: 'Autoscaling' }).check();
   await page.getByLabel('CPU target').fill('70%');
   await expect(page.getByLabel('CPU target')).toHaveAccessibleDescription(
     /A percentage needs a CPU reservation/,
@@ -17,12 +18,13 @@ test('enables autoscaling, shows its status, and disables it', async ({ context,
   await page.getByLabel('Minimum replicas').fill('2');
   expect(await axeViolations(page)).toEqual([]);
   await page.keyboard.press('Enter');
+  await confirmReview(page);
+  await page.getByRole('link', { name: 'Scaling', exact: true }).click();
   await expect(page.getByText('2 (minimum 2, maximum 5)')).toBeVisible();
   await expect(page.getByText(/target 0\.5 CPU/)).toBeVisible();
 
-  await page.getByRole('button', { name: 'Disable…' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Disable', exact: true }).click();
-  await expect(page.getByRole('button', { name: 'Enable autoscaling…' })).toBeVisible();
+  await page.getByRole('checkbox', { name: 'Autoscaling' }).uncheck();
+  await deployStaged(page);
   expect(manager.world.service('shop')?.spec).toMatchObject({ mode: { replicas: 2 } });
   expect(manager.world.service('shop')?.spec.labels).toEqual({ team: 'a' });
   expect(faults).toEqual([]);

@@ -272,7 +272,8 @@ test('explains an automatic rollback and compares revisions', async ({ page, man
     'The container exited with code 1.',
   );
   await expect(rollout).toContainText('Rolled back automatically');
-  await page.getByRole('link', { name: 'Revisions', exact: true }).last().click();
+  await page.getByRole('link', { name: 'Deployments', exact: true }).last().click();
+  await page.getByRole('button', { name: 'Revisions' }).click();
   await page.getByRole('button', { name: 'Compare revision 3' }).click();
   const dialog = page.getByRole('dialog', { name: 'Compare revisions of clock' });
   await expect(dialog.getByTitle('task.container.image')).toHaveText('Image');

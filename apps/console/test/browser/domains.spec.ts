@@ -213,7 +213,7 @@ test('shows problems and traffic, and no actions for a viewer', async ({ page, m
       json: { ...me, role: 'viewer', permissions: me.permissions.filter((name) => name.endsWith('.read')) },
     }),
   );
-  await openLive(page, '/service?name=shop');
+  await openLive(page, '/service?name=shop&tab=domains');
   const route = (host: string) =>
     page.getByRole('listitem').filter({ has: page.getByRole('link', { name: host }) });
   await expect(route('shop.example.com').getByRole('definition')).toHaveText([

@@ -120,7 +120,8 @@ test('shows and resets stack drift, and rolls back to an earlier revision', asyn
   await expect(page.getByText('The stack has drifted from its Compose file')).toBeHidden();
   expect(manager.world.service('shop_worker')?.spec.mode).toEqual({ type: 'replicated', replicas: 4 });
 
-  await page.getByRole('link', { name: 'Revisions' }).click();
+  await page.getByRole('link', { name: 'Deployments', exact: true }).last().click();
+  await page.getByRole('button', { name: 'Revisions' }).click();
   await expect(page.getByText('the new front')).toBeVisible();
   await page.getByRole('button', { name: 'Changes in revision 1' }).click();
   await expect(page.getByRole('group', { name: 'Diff with revision 3' })).toContainText('shop/web:8.2.1');
@@ -266,7 +267,8 @@ test('applies language and theme immediately and persists them', async ({ page }
 
 test('merges concurrent edits of a service without losing either', async ({ page, manager }) => {
   await openLive(page, '/deploy?service=mailer');
-  await page.getByLabel('Environment').fill('TZ=UTC');
+  await page.getByLabel('Name of variable 1').fill('TZ');
+  await page.getByLabel('Value of TZ').fill('UTC');
   const mailer = manager.world.service('mailer');
   if (mailer === undefined) {
     throw new Error('no mailer');
@@ -282,7 +284,7 @@ test('merges concurrent edits of a service without losing either', async ({ page
     body: { ...mailer.spec, task: { ...mailer.spec.task, container } },
   });
   await expect(page.getByText(/changed.* Image .* → .*mailer:2, Environment/i)).toBeVisible();
-  await expect(page.getByLabel('Environment')).toHaveValue('TZ=UTC');
+  await expect(page.getByLabel('Value of TZ')).toHaveValue('UTC');
   await page.getByRole('button', { name: 'Merge their changes' }).click();
   await expect(page.getByRole('combobox', { name: 'Image' })).toHaveValue(
     'registry.example.net/tools/mailer:2',

@@ -31,7 +31,7 @@ test('navigates lists, rows and tabs by keyboard', async ({ page }) => {
 
 test('Back returns to the previous tab, and the arrow keys change the replicas', async ({ page }) => {
   await openLive(page, '/service?name=shop_web&tab=events');
-  await page.getByRole('link', { name: 'Config', exact: true }).click();
+  await page.getByRole('main').getByRole('link', { name: 'Settings', exact: true }).click();
   await expect(page).toHaveURL(/tab=config/);
   await page.goBack();
   await expect(page).toHaveURL(/name=shop_web&tab=events/);

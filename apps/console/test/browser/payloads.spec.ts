@@ -110,6 +110,7 @@ test('the service form sets a secret variable and peer discovery', async ({ page
   await page.locator('button[type=submit]').click();
   await expect(page).toHaveURL(/service\?name=kv/);
   await openLive(page, '/service?name=kv&tab=config');
-  await expect(page.getByText('from secret db-password')).toBeVisible();
   await expect(page.getByText('1.kv … 3.kv (peer discovery')).toBeVisible();
+  await page.getByRole('link', { name: 'Variables', exact: true }).click();
+  await expect(page.getByLabel('Variable name of db-password')).toHaveValue('PGPASSWORD');
 });

@@ -271,7 +271,7 @@ test('a member deploys stacks from Git, and the page of each opens', async ({ pa
       await expect(page.getByText(`${stack}_web`).first()).toBeVisible();
       await page.getByRole('button', { name: 'Deploy and auto-sync' }).click();
       await expect(page.getByRole('heading', { name: stack, level: 1 })).toBeVisible();
-      await link(page, 'Git').click();
+      await link(page, 'Source').click();
       await expect(page.getByText('Change the shop').first()).toBeVisible();
     }
     expect(faults).toEqual([]);

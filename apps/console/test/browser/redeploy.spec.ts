@@ -15,7 +15,7 @@ test.beforeEach(async ({ context, manager, faults }) => {
 test('manages the image watch and the webhook of a service', async ({ page, manager }) => {
   const body = { name: 'shop', labels: { team: 'a' }, task: { container: { image: 'nginx:1.30' } } };
   await manager.admin.call('createService', { body: { ...body, mode: { type: 'replicated', replicas: 1 } } });
-  await openLive(page, '/service?name=shop');
+  await openLive(page, '/service?name=shop&tab=config');
   await page.getByRole('button', { name: 'Turn on…' }).click();
   await page.getByLabel('Check interval').fill('2h');
   await page.keyboard.press('Enter');

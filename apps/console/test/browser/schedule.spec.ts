@@ -1,5 +1,6 @@
 import { axeViolations } from './axe.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
+import { deployStaged } from './staged.ts';
 
 test.use({ scenario: 'empty' });
 
@@ -24,14 +25,14 @@ test('creates, edits, runs, cancels and suspends a scheduled job', async ({ page
   await dialog.getByRole('button', { name: 'Stop tasks' }).click();
   await expect(page.getByRole('region', { name: 'Run history' })).toContainText('Cancelled');
 
-  await page.getByRole('button', { name: 'Edit schedule' }).click();
-  await dialog.getByLabel('Cron expression').fill('0 0 30 2 *');
+  await page.getByRole('link', { name: 'Edit schedule' }).click();
+  await page.getByRole('textbox', { name: 'Schedule' }).fill('0 0 30 2 *');
   await page.keyboard.press('Enter');
   await expect(dialog).toContainText('never matches');
-  await dialog.getByLabel('Cron expression').fill('0 0 29 2 *');
-  await dialog.getByLabel('Timeout').fill('1s');
-  await dialog.getByRole('button', { name: 'Save' }).click();
-  await expect(dialog).toBeHidden();
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
+  await page.getByRole('textbox', { name: 'Schedule' }).fill('0 0 29 2 *');
+  await page.getByLabel('Timeout').fill('1s');
+  await deployStaged(page);
   expect(manager.world.service('report')?.spec.labels).toEqual({
     'skep.schedule': '0 0 29 2 *',
     'skep.schedule.timeout': '1s',

@@ -1,6 +1,7 @@
 import type { FakeManager } from '../fake-manager/server.ts';
 import { axeViolations } from './axe.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
+import { deployStaged } from './staged.ts';
 
 test.use({ scenario: 'empty' });
 test.beforeEach(({ context, manager }) => signIn(context, manager));
@@ -27,22 +28,20 @@ async function updateWeb({ admin }: FakeManager): Promise<void> {
 
 test('sets a canary strategy, follows an update, and aborts it', async ({ page, manager, faults }) => {
   await createWeb(manager, DOMAINS);
-  await openLive(page, '/service?name=web');
-  await page.getByRole('button', { name: 'Change strategy…' }).click();
+  await openLive(page, '/service?name=web&tab=config');
   const dialog = page.getByRole('dialog');
-  await dialog.getByLabel('Strategy').selectOption('canary');
-  await dialog.getByLabel('Steps').fill('50,10');
-  await expect(dialog.getByLabel('Steps')).toHaveAccessibleDescription(/rising percentages/);
-  await dialog.getByLabel('Steps').fill('20,60');
-  await dialog.getByLabel('Test domain').fill('other.example.com');
-  await expect(dialog.getByLabel('Test domain')).toHaveAccessibleDescription(
-    /is not a domain of the service/,
-  );
+  await page.getByLabel('Strategy', { exact: true }).selectOption('canary');
+  await page.getByLabel('Steps').fill('50,10');
+  await expect(page.getByLabel('Steps')).toHaveAccessibleDescription(/rising percentages/);
+  await page.getByLabel('Steps').fill('20,60');
+  await page.getByLabel('Test domain').fill('other.example.com');
   expect(await axeViolations(page)).toEqual([]);
-  await dialog.getByLabel('Test domain').fill('next.example.com');
-  await expect(dialog.getByText('skep.update.steps').first()).toBeVisible();
-  await dialog.getByRole('button', { name: 'Save' }).click();
-  await expect(page.getByText('20% → 60% → 100%')).toBeVisible();
+  await page.keyboard.press('Enter');
+  await expect(dialog).toContainText('is not a domain of the service');
+  await expect(dialog.getByRole('button', { name: 'Deploy', exact: true })).toBeDisabled();
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
+  await page.getByLabel('Test domain').fill('next.example.com');
+  await deployStaged(page);
 
   await updateWeb(manager);
   const strip = page.getByRole('region', { name: 'Canary update' });
@@ -97,14 +96,11 @@ test('enables sleep, shows a sleeping service everywhere, and wakes it', async (
   const labels = JSON.stringify(DOMAINS);
   const source = `services:\n  web:\n    image: shop:1\n    deploy: { labels: ${labels} }\n`;
   await manager.admin.call('deployStack', { params: { stack: 'shop' }, body: { source } });
-  await openLive(page, '/service?name=shop_web');
-  await page.getByRole('button', { name: 'Enable sleep…' }).click();
+  await openLive(page, '/service?name=shop_web&tab=scaling');
   await page.getByLabel('Idle time').fill('1s');
   await expect(page.getByLabel('Idle time')).toHaveAccessibleDescription(/from 10s to 7d/);
   await page.getByLabel('Idle time').fill('20m');
-  await expect(page.getByRole('dialog').getByText('skep.sleep').first()).toBeVisible();
-  await page.getByRole('button', { name: 'Save' }).click();
-  await expect(page.getByText('The service sleeps after 20 min')).toBeVisible();
+  await deployStaged(page);
 
   manager.proxies.idle('shop_web');
   for (const path of ['/services', '/stacks', '/stack?name=shop', '/domains', '/service?name=shop_web']) {
@@ -117,8 +113,9 @@ test('enables sleep, shows a sleeping service everywhere, and wakes it', async (
   await page.getByRole('button', { name: 'Wake', exact: true }).click();
   await expect(page.getByText('1 task runs this image')).toBeVisible();
 
-  await page.getByRole('button', { name: 'Disable sleep…' }).click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click();
-  await expect(page.getByRole('button', { name: 'Enable sleep…' })).toBeVisible();
+  await page.getByRole('link', { name: 'Scaling', exact: true }).click();
+  await page.getByLabel('Idle time').clear();
+  await deployStaged(page);
+  expect(manager.world.service('shop_web')?.spec.labels).not.toHaveProperty(['skep.sleep']);
   expect(faults).toEqual([]);
 });

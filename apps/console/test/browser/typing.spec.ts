@@ -50,7 +50,8 @@ test('every field type of the deploy form keeps its input, and sections stay ope
   await page.locator('summary', { hasText: 'Resources' }).click();
   await typeInto(page, page.getByLabel('CPU reservation'), '0.5', 5);
   await typeInto(page, page.getByLabel('Memory limit'), '1.5G', 6);
-  await typeInto(page, page.getByLabel('Environment'), 'A=1\nNGS=2', 7);
+  await typeInto(page, page.getByLabel('Name of variable 1'), 'NGS', 7);
+  await typeInto(page, page.getByLabel('Value of NGS'), 'gs=2', 7);
   await page.locator('summary', { hasText: 'Labels' }).click();
   await typeInto(page, page.getByRole('textbox', { name: 'Labels', exact: true }), 'gs=n', 8);
   await page.getByRole('textbox', { name: 'Replicas' }).fill('');
@@ -63,7 +64,7 @@ test('every field type of the deploy form keeps its input, and sections stay ope
       labels: { gs: 'n' },
       mode: { replicas: 3 },
       task: {
-        container: { env: ['A=1', 'NGS=2'], mounts: [{ source: 'data', target: '/srv/gs' }] },
+        container: { env: ['NGS=gs=2'], mounts: [{ source: 'data', target: '/srv/gs' }] },
         resources: { reservations: { nanoCpus: 5e8 }, limits: { memoryBytes: 1.5 * 1024 ** 3 } },
       },
     });

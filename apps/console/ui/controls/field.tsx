@@ -12,7 +12,7 @@ import {
 } from 'react';
 import { useTranslations } from 'use-intl';
 
-const CONTROL =
+export const CONTROL =
   'w-full rounded-sm border border-control/70 bg-bg px-2 text-sm transition-colors duration-[120ms] ' +
   'hover:border-control focus-visible:border-accent focus-visible:outline-offset-0 aria-invalid:border-bad ' +
   'read-only:bg-surface';

@@ -9,7 +9,7 @@ import { ActionDialog } from './action-dialog.tsx';
 export interface ConfirmRemovalProps {
   readonly title: string;
   readonly text: string;
-  readonly command: string;
+  readonly command?: string;
   /** A name that the user must type first, for removals that lose data. */
   readonly typeName?: string;
   /** Button labels for actions other than "Remove". */

@@ -1,7 +1,6 @@
 'use client';
 
 import { runsInProgress } from '@skep/model/schedule-labels';
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ResponseOf } from '@skep/contract';
@@ -10,8 +9,8 @@ import { principalName, type ServiceSummary } from '@skep/reasons';
 import { useSyncedCall } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
 import type { ServiceRow } from '../../../live/rows.ts';
-import { lazyDialog } from '../../../ui/browser/lazy.tsx';
-import { Button } from '../../../ui/controls/button.tsx';
+import { routes } from '../../../navigation/routes.ts';
+import { Button, LinkButton } from '../../../ui/controls/button.tsx';
 import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
 import { DateTime, RelTime, useDuration } from '../../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../../ui/layout/panel.tsx';
@@ -20,8 +19,6 @@ import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { RunHistory } from './run-history.tsx';
 import type { ScheduleQuery } from './use-schedule.ts';
-
-const ScheduleDialog = lazyDialog(async () => (await import('./schedule-dialog.tsx')).ScheduleDialog);
 
 interface ScheduleProps {
   readonly service: ServiceRow;
@@ -35,8 +32,6 @@ export function ServiceSchedule({
   query,
 }: ScheduleProps & { readonly query: ScheduleQuery }) {
   const t = useTranslations('jobSchedule');
-  const blocked = useBlocked('service.write');
-  const [isEditing, setEditing] = useState(false);
   const hasSchedule = service.schedule !== undefined;
   return (
     <Panel title={t('title')} isFlush>
@@ -46,12 +41,11 @@ export function ServiceSchedule({
         ) : (
           <p className="flex-1 text-muted">{t('none')}</p>
         )}
-        <Button blocked={blocked} onClick={() => setEditing(true)}>
+        <LinkButton href={routes.service({ name: service.spec.name, tab: 'schedule' })}>
           {t(hasSchedule ? 'edit' : 'add')}
-        </Button>
+        </LinkButton>
       </div>
       {hasSchedule ? <Details name={service.spec.name} query={query} /> : null}
-      {isEditing ? <ScheduleDialog service={service} onClose={() => setEditing(false)} /> : null}
     </Panel>
   );
 }

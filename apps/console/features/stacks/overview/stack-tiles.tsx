@@ -57,7 +57,7 @@ export function StackTiles({
         </p>
         {deployment === undefined ? null : <DeploymentLine deployment={deployment} />}
       </Tile>
-      <Tile name={t('tabs.source')}>
+      <Tile name={all('editing.tabs.source')}>
         {source === undefined ? (
           <p>{t(stack === undefined ? 'noSource' : 'overview.composeFile')}</p>
         ) : (
