@@ -48,6 +48,7 @@ const PROGRAMS = {
       swarmd: 'src/main.ts',
       'archive-worker': '../libs/oci/src/io/archive/archive-worker.ts',
       'session-thread': 'src/worker/session/session-thread.ts',
+      'log-search-worker': 'src/engine/container/logs/search/log-search-worker.ts',
       'sync-worker': 'src/volume/sync/sync-worker.ts',
       'build-worker': 'src/engine/build/files/build-worker.ts',
     },

@@ -172,6 +172,16 @@ const SINGLE = {
     needsRoot: true,
     options: { json, previews: integer('number of sleeping previews', 100, { max: 100 }) },
   },
+  'log-search': {
+    entry: 'docker-dev/bench/log-search-bench.ts',
+    summary: 'Compare log search on three nodes with grep: time to the first match, and to the last',
+    needsRoot: true,
+    options: {
+      json,
+      lines: integer('log lines on all nodes together', 10_000_000),
+      rounds: integer('rounds of each measurement', 5),
+    },
+  },
   run: {
     entry: 'docker-dev/bench/run-bench.ts',
     summary: 'Measure the time that "swarm run" adds to a program, and its parts',

@@ -7,6 +7,7 @@ import { SwarmError, toErrorRecord, type Timers } from '@skep/kernel';
 import {
   isTaskStream,
   type AgentMessage,
+  type LogSearchOpen,
   type StreamOpen,
   type StreamPart,
   type TaskStreamOpen,
@@ -15,6 +16,7 @@ import {
 
 import type { NodeBuilds } from '../builds/node-builds.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
+import type { LogLocation, LogScan, ScanQuery } from '../engine/api/log-scan.ts';
 import type { VolumeDetails } from '../engine/api/volume-api.ts';
 import { isStoredElsewhere } from '../engine/volume/local/mount-options.ts';
 import type { ObtainImage } from '../images/node-images.ts';
@@ -26,6 +28,7 @@ import type { OneOffTasks } from './exec/one-off-tasks.ts';
 import { HostQueryHandler, requireBuilds, requireVolumes } from './host-queries.ts';
 import type { RetainedLogs } from './retained-logs/retained-logs.ts';
 import { buildChannelOf } from './stream/build-stream.ts';
+import { LogSearches } from './stream/log-search.ts';
 import { serveLogs, serveTaskLogs } from './stream/log-stream.ts';
 import { OpenStream, inputOf, pump } from './stream/open-stream.ts';
 import type { TaskStreamPorts } from './stream/port-stream.ts';
@@ -62,6 +65,11 @@ export class AgentStreams {
   readonly #host: HostQueryHandler;
   readonly #execSessions: ExecSessions;
   readonly #taskStreams: TaskStreams;
+  readonly #logSearches = new LogSearches((log, query) =>
+    'taskId' in log
+      ? this.#scanTaskLogs(log.taskId, query)
+      : this.#ports.engine.containers.logSearch.scan(log, query),
+  );
   #managerLevel = 0;
 
   constructor(ports: AgentStreamPorts) {
@@ -98,7 +106,7 @@ export class AgentStreams {
       return;
     }
     this.#open.set(streamId, stream);
-    (isTaskStream(open) ? this.#serveTask(stream, open) : this.#serve(stream, open))
+    this.#dispatch(stream, open)
       .then(() => {
         stream.post({ end: true });
       })
@@ -155,11 +163,18 @@ export class AgentStreams {
     return containerId;
   }
 
+  #dispatch(stream: OpenStream, open: StreamOpen): Promise<void> {
+    if (open.kind === 'searchLogs') {
+      return this.#logSearches.serve(stream, open);
+    }
+    return isTaskStream(open) ? this.#serveTask(stream, open) : this.#serve(stream, open);
+  }
+
   async #serveTask(stream: OpenStream, open: TaskStreamOpen): Promise<void> {
     await this.#taskStreams.serve(stream, this.#container(open.taskId), open);
   }
 
-  async #serve(stream: OpenStream, open: Exclude<StreamOpen, TaskStreamOpen>): Promise<void> {
+  async #serve(stream: OpenStream, open: Exclude<StreamOpen, TaskStreamOpen | LogSearchOpen>): Promise<void> {
     const { engine } = this.#ports;
     switch (open.kind) {
       case 'logs':
@@ -217,6 +232,15 @@ export class AgentStreams {
           containerId: this.#ports.containerOf(open.taskId),
           open,
         });
+  }
+
+  #scanTaskLogs(taskId: string, query: ScanQuery): Promise<LogScan> {
+    const { engine, retainedLogs } = this.#ports;
+    const scan = (log: LogLocation): Promise<LogScan> => engine.containers.logSearch.scan(log, query);
+    return (
+      retainedLogs?.withLocation(taskId, this.#ports.containerOf(taskId), scan) ??
+      scan({ container: this.#container(taskId) })
+    );
   }
 
   async #serveProcess(stream: OpenStream, open: ProcessOpen): Promise<void> {

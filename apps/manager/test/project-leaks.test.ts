@@ -358,11 +358,11 @@ describe.each(Object.entries(OBSERVERS))('%s', (_title, observer) => {
         { nodes: ['one'], previous: true },
       ];
       const starts = {
-        logs: selections.map((select) => ({ select })),
+        logs: selections.flatMap((select) => [{ select }, { t: 'search', select, limit: 1 }]),
         exec: [{ cmd: ['sh'] }],
         run: [{}],
         portForward: [{ port: 80 }],
-        containerLogs: [{ select: {} }],
+        containerLogs: [{ select: {} }, { t: 'search', select: {}, limit: 1 }],
         containerExec: [{ cmd: ['sh'] }],
       };
       expect(['stream', ...Object.keys(starts)].sort()).toEqual(Object.keys(SOCKETS).sort());

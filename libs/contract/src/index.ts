@@ -88,7 +88,6 @@ export {
   type PasskeyAttestation,
 } from './schemas/second-factor.ts';
 export { HostUserView, MissingNode, NodeResult } from './schemas/host-lists.ts';
-export { isContinuation, logLevelOf } from './sockets/log-level.ts';
 export { LogReader, type LogLine, type LogTask } from './sockets/log-reader.ts';
 export {
   LOGS_PATH,
@@ -96,6 +95,7 @@ export {
   LogsClientFrame,
   LogsPage,
   LogsSelect,
+  type LogsGap,
   type LogsLine,
   type LogsNotice,
   LogsServerFrame,

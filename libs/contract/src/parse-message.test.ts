@@ -5,7 +5,7 @@ import { LogsServerFrame } from './sockets/logs.ts';
 
 test.each([
   { t: 'l', b: [['1', 0, 1, null, 'text', 0]] },
-  { t: 'l', b: [['1', 0, 1, 'T', 'text', 0, 'new column']] },
+  { t: 'l', b: [['1', 0, 1, 'T', 'text', 0, [], 'new column']] },
   { t: 'end', newKey: 1 },
   { t: 'newFrame' },
   { t: 'src', taskIndex: -1, state: 'newState', notice: { code: 'newNotice' } },

@@ -9,6 +9,7 @@ export type {
   ForwardedRequest,
   ForwardedRequestHandler,
 } from './cluster/broker/channel-messages.ts';
+export { hasLogs } from './cluster/broker/follow-logs.ts';
 export { HostClient } from './cluster/broker/host-client.ts';
 export { assertVolumeBackupsSupported, type NodeVolumes } from './cluster/broker/node-volumes.ts';
 export { findRetainedLogs } from './cluster/broker/retained-logs.ts';

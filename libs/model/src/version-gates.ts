@@ -115,6 +115,8 @@ export const VERSION_GATES = {
   heldRequests: { session: 10 },
   /** `WireRoutes.trial`, `WireEndpoint.role`, and the message `trials`. */
   trials: { session: 10 },
+  /** The stream `searchLogs`, and `filter` in the streams of logs. */
+  logSearch: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },

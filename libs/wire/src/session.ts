@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { NodeDescription, NodeRole, TaskStatus } from '@skep/model';
+import { LogFilterSchema, LogLevelSchema } from '@skep/model/log-search-schemas';
 
 import { Assignments, AssignmentsPart } from './assignments.ts';
 import { BUILD_STREAMS } from './builds.ts';
@@ -9,6 +10,7 @@ import { DataPathReport } from './data-path.ts';
 import { HostRequest } from './host-request.ts';
 import { ImageReport } from './images.ts';
 import { LeaseRequest, LeaseResponse } from './leases.ts';
+import { LogSearchOpen } from './log-search.ts';
 import { TrialReport, WakeRequest } from './proxy.ts';
 import { ExecEnded, ExecOffsets, ResumableExecOptions } from './resumable-exec.ts';
 import { RetainedLogsReport } from './retained-logs.ts';
@@ -38,6 +40,8 @@ const logOptions = {
   untilMs: z.int().optional(),
   stdout: z.boolean(),
   stderr: z.boolean(),
+  /** Applies after `tail`. Only for agents with the gate `logSearch`. */
+  filter: LogFilterSchema.optional(),
 };
 
 const execOptions = {
@@ -69,6 +73,7 @@ export const HostStreamOpen = z.discriminatedUnion('kind', [
   }),
   /** Creates or replaces a file of a volume, after all its data has arrived. */
   z.strictObject({ kind: z.literal('writeFile'), volume: z.string(), path: z.string().max(4096) }),
+  LogSearchOpen,
   ...VOLUME_STREAMS,
   ...BUILD_STREAMS,
   ...TASK_STREAMS,
@@ -104,6 +109,8 @@ export const LogLine = z.strictObject({
   tsNs: z.string(),
   stream: z.enum(['stdout', 'stderr']),
   text: z.string(),
+  /** Only in a stream with a filter, whose reader lacks the previous line and must not run the pattern. */
+  match: z.strictObject({ level: LogLevelSchema.nullable(), marks: z.array(z.int()) }).optional(),
 });
 export type LogLine = z.infer<typeof LogLine>;
 

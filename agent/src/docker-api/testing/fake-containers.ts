@@ -337,6 +337,10 @@ export class FakeContainers implements ContainerApi {
     throw new Error('the Docker API does not move logs');
   }
 
+  get logSearch(): never {
+    throw new Error('the Docker API does not search logs');
+  }
+
   movedLogs(): never {
     throw new Error('the Docker API does not read moved logs');
   }

@@ -8,6 +8,7 @@ import type {
   HealthcheckConfig,
   InjectedFile,
 } from './container-config.ts';
+import type { LogSearchApi } from './log-scan.ts';
 import type { AttachedInterface, NetworkAttachment, PublishedPort } from './network-provider.ts';
 
 /** Container states, as Docker names them. */
@@ -337,6 +338,7 @@ export interface ContainerApi {
   moveLogs(ref: string, directory: string): Promise<number>;
   /** Reads the logs that `moveLogs` has moved into `directory`. */
   movedLogs(directory: string, options?: LogOptions): AsyncIterable<LogRecord>;
+  readonly logSearch: LogSearchApi;
   attach(ref: string, options?: AttachOptions): Promise<AttachedStreams>;
   /** Publishes a `detach` event. Does nothing if the container does not exist. */
   noteDetach(ref: string): void;

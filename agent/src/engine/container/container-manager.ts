@@ -44,6 +44,7 @@ import { Attachments } from './attachments.ts';
 import { profileRequest } from './config/apparmor-options.ts';
 import { observeHostLimits } from './config/host-limits.ts';
 import { createContainer } from './container-creator.ts';
+import { createLogSearch } from './container-log-search.ts';
 import { acceptUpdate, liftPidsLimit } from './container-update.ts';
 import { toDetails, toSummary } from './container-views.ts';
 import { FileAccessor } from './file-accessor.ts';
@@ -53,7 +54,7 @@ import { writeControl } from './logs/log-reader.ts';
 import { cgroupPids, readProcessTable } from './monitor/process-table.ts';
 import { readStats } from './monitor/stats.ts';
 import { writeNetworkFiles } from './mounts/managed-files.ts';
-import { moveLogFiles, readMovedLogs } from './moved-logs.ts';
+import { moveContainerLogs, readMovedLogs } from './moved-logs.ts';
 import { linkedHosts } from './network/links.ts';
 import { canonicalReference, mergeAttachments } from './network/references.ts';
 import { pathsInUse } from './network/shared-namespace.ts';
@@ -66,6 +67,7 @@ import { listChanges } from './rootfs/diff.ts';
 /** Implements {@link ContainerApi} on top of the lifecycle, file access, logs and attachments. */
 export class ContainerManager implements ContainerApi {
   readonly attachments: Attachments;
+  readonly logSearch = createLogSearch((ref) => this.#lifecycle.logs.syncedPathOf(this.#resolve(ref).record));
   readonly #context: EngineContext;
   readonly #lifecycle: ContainerLifecycle;
   readonly #execIdsOf: (containerId: string) => readonly string[];
@@ -243,15 +245,7 @@ export class ContainerManager implements ContainerApi {
   }
 
   async moveLogs(ref: string, directory: string): Promise<number> {
-    const entry = this.#resolve(ref);
-    return this.#lifecycle.exclusive(entry, async () => {
-      const { id, state } = entry.record;
-      if (isAlive(state.status)) {
-        throw conflict(`container ${id} is running`);
-      }
-      await this.#lifecycle.logs.sync(id);
-      return moveLogFiles(this.#lifecycle.logs.pathOf(entry.record), directory);
-    });
+    return moveContainerLogs(this.#lifecycle, this.#resolve(ref), directory);
   }
 
   movedLogs(directory: string, options: LogOptions = {}): AsyncIterable<LogRecord> {

@@ -2,10 +2,29 @@ import { mkdir, readdir, rename, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
 import type { LogOptions, LogRecord } from '../api/container-api.ts';
+import { isAlive, type ContainerEntry } from '../state/container-record.ts';
+import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
 import { readLogs } from './logs/log-reader.ts';
+import { conflict } from './process/control.ts';
 
 /** The name of the newest file in a directory of moved logs. Rotated files keep their suffix. */
 const MOVED_LOG_NAME = 'container.log';
+
+/** Moves the complete log of a stopped container, as {@link moveLogFiles} does. */
+export function moveContainerLogs(
+  lifecycle: ContainerLifecycle,
+  entry: ContainerEntry,
+  directory: string,
+): Promise<number> {
+  return lifecycle.exclusive(entry, async () => {
+    const { id, state } = entry.record;
+    if (isAlive(state.status)) {
+      throw conflict(`container ${id} is running`);
+    }
+    await lifecycle.logs.sync(id);
+    return moveLogFiles(lifecycle.logs.pathOf(entry.record), directory);
+  });
+}
 
 /**
  * Moves the log at `logPath` and its rotated files into `directory`, which must be on the same filesystem. Repeating an
@@ -33,6 +52,10 @@ export async function logFileBytes(logPath: string): Promise<number> {
   return files.reduce((sum, file) => sum + (file?.size ?? 0), 0);
 }
 
+export function movedLogPath(directory: string): string {
+  return join(directory, MOVED_LOG_NAME);
+}
+
 /** Reads the logs that {@link moveLogFiles} has moved into `directory`. */
 export function readMovedLogs(
   directory: string,
@@ -41,7 +64,7 @@ export function readMovedLogs(
 ): AsyncGenerator<LogRecord> {
   return readLogs(
     {
-      path: join(directory, MOVED_LOG_NAME),
+      path: movedLogPath(directory),
       closesLinesAtExit,
       isLive: () => false,
       onEnd: () => () => undefined,

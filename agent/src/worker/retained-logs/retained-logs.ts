@@ -27,6 +27,7 @@ import type {
   LogOptions,
   LogRecord,
 } from '../../engine/api/container-api.ts';
+import type { LogLocation } from '../../engine/api/log-scan.ts';
 import { SERVICE_ID_LABEL } from '../../engine/api/task-label.ts';
 import { planEviction } from './eviction.ts';
 import { RetainedLogStore, type TaskMetadata } from './retained-log-store.ts';
@@ -145,17 +146,35 @@ export class RetainedLogs {
       if (this.#tasks.has(taskId)) {
         yield* containers.movedLogs(this.#store.directoryOf(taskId), { ...options, onOpen: unlock });
       } else if (containerId === undefined) {
-        const reason = describeLogRetention(this.#retention);
-        throw new SwarmError(
-          'not_found',
-          `task ${taskId} has no container and no logs on its node: ${reason}`,
-        );
+        throw this.#noLogsError(taskId);
       } else {
         yield* containers.logs(containerId, { ...options, onOpen: unlock });
       }
     } finally {
       unlock();
     }
+  }
+
+  /** Calls `open` with the current location of a task's logs. They do not move until it settles. */
+  withLocation<T>(
+    taskId: string,
+    containerId: string | undefined,
+    open: (log: LogLocation) => Promise<T>,
+  ): Promise<T> {
+    return this.#locks.run(taskId, async () => {
+      if (this.#tasks.has(taskId)) {
+        return open({ directory: this.#store.directoryOf(taskId) });
+      }
+      if (containerId === undefined) {
+        throw this.#noLogsError(taskId);
+      }
+      return open({ container: containerId });
+    });
+  }
+
+  #noLogsError(taskId: string): SwarmError {
+    const reason = describeLogRetention(this.#retention);
+    return new SwarmError('not_found', `task ${taskId} has no container and no logs on its node: ${reason}`);
   }
 
   /** Deletes the logs of one task at a user's request. The next sweep reports it. */

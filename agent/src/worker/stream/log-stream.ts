@@ -1,8 +1,10 @@
 import { sleep } from '@skep/io/timers';
 import { isSwarmError } from '@skep/kernel';
+import { LogMatcher, logLevelAfter, type LogFilter, type LogLevel } from '@skep/model/log-search';
 import type { LogLine, StreamOpen } from '@skep/wire';
 
 import type { ContainerApi, LogOptions, LogRecord } from '../../engine/api/container-api.ts';
+import { toEpochNanoseconds } from '../../engine/api/log-time.ts';
 import type { RetainedLogs } from '../retained-logs/retained-logs.ts';
 import { DATA_PART_BYTES, LINE_OVERHEAD_BYTES, type OpenStream } from './open-stream.ts';
 
@@ -16,20 +18,20 @@ const START_POLL_MS = 50;
 type LogSelection = Omit<Extract<StreamOpen, { kind: 'containerLogs' }>, 'kind' | 'container'>;
 
 export async function serveLogs(
-  containers: Pick<ContainerApi, 'inspect' | 'logs'>,
+  containers: Pick<ContainerApi, 'inspect' | 'logs' | 'logSearch'>,
   stream: OpenStream,
   { containerId, open }: { readonly containerId: string; readonly open: LogSelection },
 ): Promise<void> {
   if (open.follow) {
     await waitForStart(containers, containerId, stream.abort.signal);
   }
-  await sendLogs(stream, open, (options) => containers.logs(containerId, options));
+  await sendLogs(containers, stream, open, (options) => containers.logs(containerId, options));
 }
 
 /** Serves the logs of a task, whose container may be gone or may be removed at any moment. */
 export async function serveTaskLogs(
   ports: {
-    readonly containers: Pick<ContainerApi, 'inspect'>;
+    readonly containers: Pick<ContainerApi, 'inspect' | 'logSearch'>;
     readonly retainedLogs: Pick<RetainedLogs, 'read'>;
   },
   stream: OpenStream,
@@ -45,15 +47,19 @@ export async function serveTaskLogs(
       }
     });
   }
-  await sendLogs(stream, open, (options) => ports.retainedLogs.read(open.taskId, containerId, options));
+  await sendLogs(ports.containers, stream, open, (options) =>
+    ports.retainedLogs.read(open.taskId, containerId, options),
+  );
 }
 
 async function sendLogs(
+  containers: Pick<ContainerApi, 'logSearch'>,
   stream: OpenStream,
   open: LogSelection,
   read: (options: LogOptions) => AsyncIterable<LogRecord>,
 ): Promise<void> {
-  const { signal } = stream.abort;
+  const failed = new AbortController();
+  const signal = AbortSignal.any([stream.abort.signal, failed.signal]);
   const records = read({
     follow: open.follow,
     partialLineHoldMs: PARTIAL_LINE_HOLD_MS,
@@ -64,7 +70,9 @@ async function sendLogs(
     ...(open.untilMs === undefined ? {} : { untilMs: open.untilMs }),
     signal,
   });
-  const batch = new LineBatch(stream);
+  const batch = new LineBatch(stream, open.filter && lineFilter(containers, open.filter, signal), () =>
+    failed.abort(),
+  );
   try {
     for await (const record of records) {
       if (signal.aborted) {
@@ -90,15 +98,47 @@ async function waitForStart(
   }
 }
 
+type LineFilter = (lines: readonly LogLine[]) => Promise<LogLine[]>;
+
+/** Returns a filter for the consecutive batches of one log. */
+function lineFilter(
+  containers: Pick<ContainerApi, 'logSearch'>,
+  filter: LogFilter,
+  signal: AbortSignal,
+): LineFilter {
+  const levels = new LogMatcher({ levels: filter.levels });
+  let level: LogLevel | null = null;
+  return async (lines) => {
+    const candidates = lines.flatMap((line) => {
+      level = logLevelAfter(level, line.text);
+      return levels.matchesLevel(level) ? [{ line, level }] : [];
+    });
+    const texts = candidates.map(({ line }) => line.text);
+    const hasPattern = (filter.pattern ?? '') !== '' && texts.length > 0;
+    const matches = hasPattern ? await containers.logSearch.match(texts, filter, signal) : [];
+    return candidates.flatMap((each, index) => {
+      const marks = matches[index];
+      return marks === null ? [] : [{ ...each.line, match: { level: each.level, marks: marks ?? [] } }];
+    });
+  };
+}
+
 /** Batches log lines, and flushes on a size limit or after a short delay. */
 class LineBatch {
   readonly #stream: OpenStream;
+  readonly #filter: LineFilter | undefined;
+  readonly #onFailure: () => void;
+  /** Keeps filtered batches in order. */
+  #filtering: Promise<void> = Promise.resolve();
   #lines: LogLine[] = [];
   #bytes = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(stream: OpenStream) {
+  /** @param onFailure called if a delayed flush fails. The next flush throws its error. */
+  constructor(stream: OpenStream, filter: LineFilter | undefined, onFailure: () => void) {
     this.#stream = stream;
+    this.#filter = filter;
+    this.#onFailure = onFailure;
   }
 
   async add(record: LogRecord): Promise<void> {
@@ -111,7 +151,7 @@ class LineBatch {
       await this.flush();
     } else if (this.#lines.length > 0) {
       this.#timer ??= setTimeout(() => {
-        void this.flush();
+        this.flush().catch(this.#onFailure);
       }, LINES_HOLD_MS);
     }
   }
@@ -119,22 +159,26 @@ class LineBatch {
   async flush(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    if (this.#lines.length > 0) {
-      const lines = this.#lines;
-      const bytes = this.#bytes;
-      this.#lines = [];
-      this.#bytes = 0;
+    const [lines, bytes, filter] = [this.#lines, this.#bytes, this.#filter];
+    this.#lines = [];
+    this.#bytes = 0;
+    if (filter === undefined) {
+      await this.#write(lines, bytes);
+      return;
+    }
+    this.#filtering = this.#filtering.then(async () => {
+      const matches = await filter(lines);
+      return this.#write(
+        matches,
+        matches.reduce((sum, { text }) => sum + text.length + LINE_OVERHEAD_BYTES, 0),
+      );
+    });
+    await this.#filtering;
+  }
+
+  async #write(lines: LogLine[], bytes: number): Promise<void> {
+    if (lines.length > 0) {
       await this.#stream.write({ lines }, bytes);
     }
   }
-}
-
-/** Converts an RFC 3339 timestamp with up to nine fractional digits to nanoseconds since the epoch. */
-export function toEpochNanoseconds(timestamp: string): string {
-  const match = /^(.*?)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(timestamp);
-  const seconds = Math.floor(Date.parse(`${match?.[1] ?? ''}${match?.[3] ?? ''}`) / 1000);
-  if (Number.isNaN(seconds)) {
-    return '0';
-  }
-  return `${String(seconds)}${(match?.[2] ?? '').padEnd(9, '0')}`;
 }

@@ -128,7 +128,7 @@ export function inputOf(stream: OpenStream): Readable {
 /** Sends a source with backpressure. Stops and closes the source if the stream is aborted. */
 export async function pump(
   stream: OpenStream,
-  source: AsyncIterable<Buffer>,
+  source: AsyncIterable<Buffer> | Iterable<Buffer>,
   channel: 'stdout' | 'stderr',
 ): Promise<void> {
   for await (const chunk of source) {

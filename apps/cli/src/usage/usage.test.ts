@@ -64,6 +64,7 @@ const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   agent: ['work=/run/agent', ''],
   'id=source': ['id=key,env=PATH', 'src=key'],
   output: ['type=tar,dest=shop.tar', 'type=oci'],
+  pattern: ['time(d )?out', 'time(d'],
   network: ['name=front,alias=web', 'alias=web'],
   node: ['worker-2', ''],
   'node=docker-host': ['one=tcp://docker.test:2376', 'one=docker.test'],

@@ -5,6 +5,7 @@ import { InvalidArgumentError, type Command, type Option } from 'commander';
 
 import { errorMessage, parseBytes, parseDurationMs, parsePrefix, type Result } from '@skep/kernel';
 import { parseDomain, parseHostName, parseConstraint } from '@skep/model';
+import { patternError } from '@skep/model/log-search';
 
 import { parseHost } from '../connection/target.ts';
 import { parseContexts, parseOutput, parseSecrets } from '../flags/build.ts';
@@ -129,6 +130,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   'name=value': pair,
   names: matches(/^[^,\s]+(,[^,\s]+)*$/, 'a comma-separated list of names, such as data,uploads'),
   network: parseNetworkFlag,
+  pattern: (pattern) => patternError({ pattern, isRegex: true }),
   networks: matches(/^[\da-f.:/,\s]*$/i, 'addresses or subnets such as 192.0.2.1,10.5.0.0/24'),
   node: nonEmpty,
   'node=docker-host': (text) => Object.values(keyValues([text])).forEach(parseDockerAddress),

@@ -2,8 +2,10 @@ import { SubscribeMessage, type OnGatewayConnection, type OnGatewayDisconnect } 
 import { LogsClientFrame, type LogsServerFrame } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
+import { closeWhenRead } from './close-when-read.ts';
 import { By, Frame, type Connection, type SocketOptions } from './connection.ts';
 import type { LogReader, Start } from './log-reader.ts';
+import { LogSearch, type Search, type SearchScope } from './log-search.ts';
 import { awaitFirstFrame } from './open-sockets.ts';
 
 export const LOG_SOCKET: Omit<SocketOptions, 'path' | 'access' | 'scope'> = {
@@ -14,7 +16,7 @@ export const LOG_SOCKET: Omit<SocketOptions, 'path' | 'access' | 'scope'> = {
 
 interface Session {
   readonly onStart: () => void;
-  reader: LogReader | undefined;
+  reader: Pick<LogReader, 'ack' | 'close'> | undefined;
 }
 
 /** Base class of the log gateways. A subclass selects the sources, and this class handles the frames. */
@@ -25,6 +27,9 @@ export abstract class BaseLogsGateway
 
   /** Resolves the frame's selection and starts reading. `opened` receives the reader before its first line. */
   protected abstract read(connection: Connection, frame: Start, opened: (reader: LogReader) => void): void;
+
+  /** Resolves the frame's selection to the logs that the client may search. */
+  protected abstract scopeOf(connection: Connection, frame: Search): Promise<SearchScope>;
 
   handleConnection(connection: Connection): void {
     const session: Session = { onStart: awaitFirstFrame(connection.socket, 'no start'), reader: undefined };
@@ -39,16 +44,35 @@ export abstract class BaseLogsGateway
 
   @SubscribeMessage('start')
   start(@By() connection: Connection, @Frame(LogsClientFrame) frame: Start): void {
-    const session = this.#sessions.get(connection);
+    const session = this.#begin(connection);
+    if (session !== undefined) {
+      this.read(connection, frame, (reader) => {
+        session.reader = reader;
+      });
+    }
+  }
+
+  @SubscribeMessage('search')
+  search(@By() connection: Connection, @Frame(LogsClientFrame) frame: Search): void {
+    const session = this.#begin(connection);
     if (session === undefined) {
       return;
     }
-    if (session.reader !== undefined) {
+    const search = new LogSearch(frame, (response) => connection.socket.send(JSON.stringify(response)));
+    // A page has a bounded size, so it needs no flow control.
+    session.reader = { ack: () => undefined, close: () => search.close() };
+    this.scopeOf(connection, frame)
+      .then((scope) => search.run(scope))
+      .then(() => closeWhenRead(connection.socket))
+      .catch((error: unknown) => connection.fail(error));
+  }
+
+  #begin(connection: Connection): Session | undefined {
+    const session = this.#sessions.get(connection);
+    if (session?.reader !== undefined) {
       throw new SwarmError('failed_precondition', 'start was already sent');
     }
-    session.onStart();
-    this.read(connection, frame, (reader) => {
-      session.reader = reader;
-    });
+    session?.onStart();
+    return session;
   }
 }

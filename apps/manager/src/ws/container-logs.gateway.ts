@@ -15,6 +15,8 @@ import { CLOCK } from '../core/tokens.ts';
 import { LOG_SOCKET, BaseLogsGateway } from './base-logs.gateway.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { LogReader, type Start, type LogParts } from './log-reader.ts';
+import type { SearchTarget } from './log-search-node.ts';
+import type { Search, SearchScope } from './log-search.ts';
 
 const OPTIONS: SocketOptions = { ...SOCKETS.containerLogs, ...LOG_SOCKET };
 
@@ -34,17 +36,33 @@ export class ContainerLogsGateway extends BaseLogsGateway {
     frame: Start,
     opened: (reader: LogReader) => void,
   ): void {
-    if (Object.keys(frame.select).length > 0) {
-      throw new SwarmError(
-        'invalid_argument',
-        'select: must be empty, because the URL selects the container',
-      );
-    }
+    assertNoSelection(frame);
     const { node = '', container = '' } = params;
     const parts = containerLogs(this.hosts.client, this.hosts.resolveNode(node), container);
     const reader = new LogReader({ ...parts, socket, clock: this.clock });
     opened(reader);
     reader.read({ sources: parts.sources.find(frame.select) }, frame);
+  }
+
+  protected override async scopeOf({ params }: Connection, frame: Search): Promise<SearchScope> {
+    assertNoSelection(frame);
+    const { node = '', container = '' } = params;
+    const host = this.hosts.resolveNode(node);
+    const { sources, controlPlane } = containerLogs(this.hosts.client, host, container);
+    const task = sources.task(container);
+    const target: SearchTarget = {
+      node: host.node,
+      tasks: [task],
+      search: (query) => this.hosts.client.read(host.nodeId, { ...query, logs: [{ container }] }),
+      read: (options) => controlPlane.openStream(sources.request({ taskId: container }, options)),
+    };
+    return Promise.resolve({ startedAtMs: this.clock.nowMs(), tasks: [task], targets: [target], gaps: [] });
+  }
+}
+
+function assertNoSelection({ select }: Start | Search): void {
+  if (Object.keys(select).length > 0) {
+    throw new SwarmError('invalid_argument', 'select: must be empty, because the URL selects the container');
   }
 }
 

@@ -2,6 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane, StreamChannel, StreamItem } from '@skep/controlplane';
 import { defined, errorMessage } from '@skep/kernel';
+import { compareNs } from '@skep/model/log-search';
 
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { selectLogs, type LogSelection } from './log-selection.ts';
@@ -120,7 +121,7 @@ class LogBatch {
   }
 
   result(tail: number): ResponseOf<'getLogs'> {
-    const lines = this.#lines.sort(byTime);
+    const lines = this.#lines.sort((a, b) => compareNs(a.tsNs, b.tsNs));
     const notices = (this.#selection.notices ?? []).map(({ message }) => message);
     return {
       ...(notices.length === 0 ? {} : { notices }),
@@ -136,9 +137,4 @@ class LogBatch {
     this.#tasks.set(taskId, task);
     return task;
   }
-}
-
-/** Timestamps are decimal nanoseconds, so the longer text is the later time. */
-function byTime(a: Line, b: Line): number {
-  return a.tsNs.length - b.tsNs.length || (a.tsNs < b.tsNs ? -1 : a.tsNs > b.tsNs ? 1 : 0);
 }

@@ -61,6 +61,6 @@ export class LogMerger {
   }
 }
 
-function withFlag([tsNs, taskIndex, stream, level, text, flags]: LogsLine): LogsLine {
-  return [tsNs, taskIndex, stream, level, text, flags | LOG_FLAG_LATE];
+function withFlag([tsNs, taskIndex, stream, level, text, flags, ...marks]: LogsLine): LogsLine {
+  return [tsNs, taskIndex, stream, level, text, flags | LOG_FLAG_LATE, ...marks];
 }

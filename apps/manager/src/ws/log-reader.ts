@@ -1,20 +1,15 @@
-import {
-  isContinuation,
-  logLevelOf,
-  type LogsClientFrame,
-  type LogsLine,
-  type LogsServerFrame,
-} from '@skep/contract';
+import { type LogsClientFrame, type LogsLine, type LogsServerFrame } from '@skep/contract';
 import type { ControlPlane, StreamChannel, StreamItem } from '@skep/controlplane';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, every, type Clock } from '@skep/kernel';
+import { logLevelAfter } from '@skep/model/log-search';
 import type { WebSocket } from 'ws';
 
 import { toSwarmError } from '../request/problem.filter.ts';
 import { closeWhenRead } from './close-when-read.ts';
 import { LogMerger } from './log-merger.ts';
 import type { LogSelection } from './log-selection.ts';
-import type { LogSource, LogSources } from './log-sources.ts';
+import { isOmitted, type LogSource, type LogSources } from './log-sources.ts';
 
 /** Output is batched into one frame for this long, and up to this size. */
 const FLUSH_MS = 50;
@@ -60,6 +55,8 @@ export class LogReader {
   /** The IDs of the services and tasks that have been opened. */
   readonly #seen = new Set<string>();
   #retained: LogSelection['retained'];
+  #omit: Start['omit'];
+  readonly #omitted = new Set<number>();
   #isFinal = false;
   #open = 0;
   #unacked = 0;
@@ -83,6 +80,7 @@ export class LogReader {
       this.#merger.preferOrder();
     }
     this.#retained = retained;
+    this.#omit = start.omit;
     this.#isFinal = start.select.nodes === undefined && sources.every((source) => 'retained' in source);
     for (const [index, notice] of notices.entries()) {
       this.#send({ t: 'src', taskIndex: -1 - index, state: 'unreachable', ...notice });
@@ -180,6 +178,7 @@ export class LogReader {
           stderr: start.streams?.includes('stderr') ?? true,
           sinceMs: start.sinceMs,
           untilMs: start.untilMs,
+          filter: start.filter,
         }),
       ),
     );
@@ -211,9 +210,12 @@ export class LogReader {
     const nowMs = this.#parts.clock.monotonicMs();
     if (item.type === 'lines') {
       const index = this.#indexOf(item.taskId);
-      for (const { tsNs, stream, text } of item.lines) {
-        const level = this.#levelOf(index, text);
-        this.#merger.add([tsNs, index, stream === 'stdout' ? 1 : 2, level, text, 0], nowMs);
+      for (const { tsNs, stream, text, match } of this.#omitted.has(index) ? [] : item.lines) {
+        const level =
+          match === undefined ? logLevelAfter(this.#levels.get(index) ?? null, text) : match.level;
+        this.#levels.set(index, level);
+        const line = [tsNs, index, stream === 'stdout' ? 1 : 2, level, text, 0] as const;
+        this.#merger.add(match === undefined ? line : [...line, match.marks], nowMs);
       }
       this.#throttle();
     } else if (item.type === 'notice') {
@@ -226,14 +228,6 @@ export class LogReader {
     }
   }
 
-  /** A continuation line inherits the level of the previous line, so that a stack trace stays with its error. */
-  #levelOf(taskIndex: number, text: string): LogsLine[3] {
-    const parsed = logLevelOf(text);
-    const level = parsed ?? (isContinuation(text) ? (this.#levels.get(taskIndex) ?? null) : null);
-    this.#levels.set(taskIndex, level);
-    return level;
-  }
-
   #indexOf(taskId: string): number {
     const existing = this.#indexes.get(taskId);
     if (existing !== undefined) {
@@ -242,6 +236,9 @@ export class LogReader {
     const index = this.#indexes.size;
     this.#indexes.set(taskId, index);
     const task = this.#retained?.get(taskId) ?? this.#parts.sources.task(taskId);
+    if (isOmitted(task, this.#omit)) {
+      this.#omitted.add(index);
+    }
     this.#send({ t: 'tasks', add: [[index, taskId, task.service, task.slot, task.node, task.version]] });
     return index;
   }

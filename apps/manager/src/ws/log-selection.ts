@@ -25,6 +25,8 @@ export interface LogRange {
   readonly tail?: number | undefined;
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
+  /** How many of the most recently ended tasks with retained logs to select. */
+  readonly retainedMax?: number;
 }
 
 /** What a request for logs reads, and what it cannot read. */
@@ -57,12 +59,12 @@ export async function selectLogs(ports: Ports, select: LogsSelect, range: LogRan
   ];
   const stacks = refsOf('stacks');
   const hasEarlierTasks = select.previous !== false && services.length + stacks.length + nodeIds.length > 0;
-  const { tail, sinceMs, untilMs } = range;
+  const { tail, sinceMs, untilMs, retainedMax = RETAINED_READ_MAX } = range;
   const filter = defined<RetainedLogsFilter>({
     select: { ...NOTHING, services, stacks },
     sinceMs,
     untilMs,
-    limit: RETAINED_READ_MAX,
+    limit: retainedMax,
   });
   const search = hasEarlierTasks && tail !== 0 ? findVisibleLogs(ports, { filter, nodeIds }) : undefined;
   const earlier = await search?.catch((error: unknown) => {

@@ -49,18 +49,31 @@ export class LogSources {
   }
 
   task(taskId: string): LogTask {
-    return this.controlPlane.view((tx) => {
-      const task = tx.get('task', taskId);
-      return {
-        id: taskId,
-        service: task?.serviceName ?? '',
-        slot: task?.slot ?? 0,
-        nodeId: task?.nodeId ?? '',
-        node: nodeNameOf(tx, task?.nodeId ?? ''),
-        version: task?.specVersion ?? 0,
-      };
-    });
+    return this.controlPlane.view((tx) => logTaskOf(tx, taskId));
   }
+}
+
+export function logTaskOf(tx: ReadTx, taskId: string): LogTask {
+  const task = tx.get('task', taskId);
+  return {
+    id: taskId,
+    service: task?.serviceName ?? '',
+    slot: task?.slot ?? 0,
+    nodeId: task?.nodeId ?? '',
+    node: nodeNameOf(tx, task?.nodeId ?? ''),
+    version: task?.specVersion ?? 0,
+  };
+}
+
+/** Returns `web.3`, or `web@node` for a global service. */
+export function slotNameOf({ service, slot, node }: LogTask): string {
+  return slot > 0 ? `${service}.${String(slot)}` : `${service}@${node}`;
+}
+
+/** Whether `omit` names the task's slot, with or without the stack prefix. */
+export function isOmitted(task: LogTask, omit: readonly string[] = []): boolean {
+  const name = slotNameOf(task);
+  return omit.includes(name) || omit.includes(name.slice(task.service.indexOf('_') + 1));
 }
 
 /** @throws SwarmError `not_found` for an unknown name, `resource_exhausted` for too many sources. */

@@ -1,6 +1,6 @@
 import { Inject, UseFilters } from '@nestjs/common';
 import { WebSocketGateway } from '@nestjs/websockets';
-import { SOCKETS } from '@skep/contract';
+import { SOCKETS, type LogsSelect } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
 import { isFiltered } from '@skep/store';
@@ -10,6 +10,8 @@ import { qualifyRefs } from '../request/qualify-input.ts';
 import { LOG_SOCKET, BaseLogsGateway } from './base-logs.gateway.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { LogReader, type Start } from './log-reader.ts';
+import { taskSearchScope } from './log-search-scope.ts';
+import type { Search, SearchScope } from './log-search.ts';
 import { selectLogs } from './log-selection.ts';
 import { LogSources } from './log-sources.ts';
 
@@ -31,23 +33,32 @@ export class LogsGateway extends BaseLogsGateway {
     const { controlPlane, sources, clock } = this;
     const reader = new LogReader({ socket: connection.socket, controlPlane, sources, clock });
     opened(reader);
-    const select = controlPlane.view((tx) => {
-      const names = { tx, project: connection.scope.project };
-      const { services, stacks } = frame.select;
-      return isFiltered(tx)
-        ? defined({
-            ...frame.select,
-            services: services && qualifyRefs(names, 'service', services),
-            stacks: stacks && qualifyRefs(names, 'stack', stacks),
-          })
-        : frame.select;
-    });
-    selectLogs(controlPlane, select, frame)
+    selectLogs(controlPlane, this.#qualify(connection, frame.select), frame)
       .then((selection) => {
         reader.read(selection, frame);
       })
       .catch((error: unknown) => {
         connection.fail(error);
       });
+  }
+
+  protected override async scopeOf(connection: Connection, frame: Search): Promise<SearchScope> {
+    const startedAtMs = this.clock.nowMs();
+    const select = this.#qualify(connection, frame.select);
+    return { startedAtMs, ...(await taskSearchScope(this.controlPlane, { ...frame, select })) };
+  }
+
+  #qualify(connection: Connection, select: LogsSelect): LogsSelect {
+    return this.controlPlane.view((tx) => {
+      const names = { tx, project: connection.scope.project };
+      const { services, stacks } = select;
+      return isFiltered(tx)
+        ? defined({
+            ...select,
+            services: services && qualifyRefs(names, 'service', services),
+            stacks: stacks && qualifyRefs(names, 'stack', stacks),
+          })
+        : select;
+    });
   }
 }

@@ -33,6 +33,7 @@ export class LogReader {
         frame.add.forEach((task) => this.#tasks.set(task[0], toTask(task)));
         return [];
       case 'l':
+      case 'found':
         return frame.b.map(([tsNs, index, stream, , text]) => ({
           ...this.task(index),
           tsNs,
@@ -43,6 +44,8 @@ export class LogReader {
         throw new SwarmError(codeOf(frame.code), frame.message);
       case 'src':
       case 'pos':
+      case 'page':
+      case 'progress':
       case 'end':
         return [];
     }

@@ -18,7 +18,7 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { ContainerLog } from './container-log.ts';
-import { toUtc } from './log-reader.ts';
+import { toUtc } from './log-record.ts';
 import type { LogOrigin, StoredLog } from './log-settings.ts';
 import { LogSpool } from './log-spool.ts';
 import { LogStore } from './log-store.ts';

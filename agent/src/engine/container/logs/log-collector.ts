@@ -126,10 +126,8 @@ export class LogCollector {
     options: LogOptions,
     onStop: (signal: AbortSignal) => Promise<unknown>,
   ): AsyncGenerator<LogRecord> {
-    const { id, config, hasSpool = false } = entry.record;
-    if (!isLogReadable(config.logging)) {
-      throw new SwarmError('unimplemented', 'configured logging driver does not support reading');
-    }
+    const { id, hasSpool = false } = entry.record;
+    assertReadable(entry.record);
     const status = (): ContainerRecord['state']['status'] => entry.record.state.status;
     const source = {
       path: this.pathOf(entry.record),
@@ -153,6 +151,13 @@ export class LogCollector {
     } finally {
       this.#countFollowers(id, -follows);
     }
+  }
+
+  /** Returns the path of a container's stored log, once it has the output up to now. */
+  async syncedPathOf(record: ContainerRecord): Promise<string> {
+    assertReadable(record);
+    await this.sync(record.id);
+    return this.pathOf(record);
   }
 
   pathOf(record: ContainerRecord): string {
@@ -325,4 +330,10 @@ function isSpooled({ hasSpool, config }: ContainerRecord): boolean {
 
 function distinct(names: readonly string[]): string[] {
   return [...new Set(names)].sort().slice(0, NAMES_MAX);
+}
+
+function assertReadable({ config }: ContainerRecord): void {
+  if (!isLogReadable(config.logging)) {
+    throw new SwarmError('unimplemented', 'configured logging driver does not support reading');
+  }
 }

@@ -5,6 +5,9 @@ import { isErrno } from '@skep/io/fs';
 const READ_BYTES = 64 * 1024;
 export const ROTATED_MAX = 1000;
 const NEWLINE = 0x0a;
+/** The times in a log are only nearly sorted, so a binary search stops this far before its result. */
+const SKIP_MARGIN_BYTES = 1024 * 1024;
+const PROBE_LINES = 16;
 
 /** One open file of a container's log, with a read position. It stays readable when rotation renames or removes it. */
 export class LogFile {
@@ -31,6 +34,10 @@ export class LogFile {
     }
   }
 
+  get fd(): number {
+    return this.#file.fd;
+  }
+
   /** Yields the complete lines from the read position to the current end of the file. */
   async *available(): AsyncGenerator<Buffer> {
     for (;;) {
@@ -55,13 +62,32 @@ export class LogFile {
     return buffer.subarray(0, bytesRead);
   }
 
-  /** Moves the read position behind the last complete line. */
-  async seekEnd(): Promise<void> {
-    this.#position = (await this.#file.stat()).size;
+  /** Moves the read position behind the last complete line, and returns it. */
+  async seekEnd(): Promise<number> {
+    return this.#seekLineAt((await this.#file.stat()).size);
+  }
+
+  /** Moves the read position over most of the leading lines that are old, with a binary search. */
+  async skipWhile(isOld: (line: Buffer) => boolean): Promise<void> {
+    let [low, high] = [0, (await this.#file.stat()).size];
+    while (high - low > SKIP_MARGIN_BYTES) {
+      const middle = Math.floor((low + high) / 2);
+      const { buffer, bytesRead } = await this.#file.read(Buffer.alloc(READ_BYTES), 0, READ_BYTES, middle);
+      const lines = buffer.toString('latin1', 0, bytesRead).split('\n').slice(1, -1).slice(0, PROBE_LINES);
+      const areOld = lines.length > 0 && lines.every((line) => isOld(Buffer.from(line, 'latin1')));
+      [low, high] = areOld ? [middle, high] : [low, middle];
+    }
+    await this.#seekLineAt(Math.max(0, low - SKIP_MARGIN_BYTES));
+  }
+
+  /** Moves the read position to the start of the line that contains an offset. */
+  async #seekLineAt(offset: number): Promise<number> {
+    this.#position = offset;
     for await (const { length } of this.#segmentsBackwards()) {
       this.#position -= length;
-      return;
+      break;
     }
+    return this.#position;
   }
 
   /** Yields the lines before the read position, newest first, and moves the position before each one. */

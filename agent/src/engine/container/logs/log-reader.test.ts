@@ -14,7 +14,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import type { LogOptions } from '../../api/container-api.ts';
-import { parseLogLine, readLogs } from './log-reader.ts';
+import { readLogs } from './log-reader.ts';
+import { parseLogLine } from './log-record.ts';
 
 test('parses a conmon log line and converts its time to UTC', () => {
   expect(parseLogLine(Buffer.from('2026-11-21T01:28:05.752988088+02:00 stderr P half a line'))).toEqual({

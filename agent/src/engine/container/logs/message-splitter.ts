@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import { characterBoundary } from './log-line-joiner.ts';
-import { toUtc } from './log-reader.ts';
+import { toUtc } from './log-record.ts';
 
 /** Docker splits longer lines. */
 const MESSAGE_BYTES_MAX = 16 * 1024;

@@ -1,32 +1,43 @@
-import { LOGS_PATH, LogReader, LogsServerFrame, type LogTask, type LogsClientFrame } from '@skep/contract';
-import { SwarmError, defined, isSwarmError, parseDurationMs } from '@skep/kernel';
+import type { LogsClientFrame } from '@skep/contract';
+import { SwarmError, defined, parseDurationMs } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound } from '../../connection/errors.ts';
-import { controlOutputFlow } from '../../connection/output-flow.ts';
 import { qualify } from '../../connection/project.ts';
-import { readFrame } from '../../connection/server-frames.ts';
 import { parseCount } from '../../flags/parse.ts';
-import { note, type ListOptions } from '../../terminal/output.ts';
-import { sanitizeLine } from '../../terminal/sanitize.ts';
+import type { ListOptions } from '../../terminal/output.ts';
 import type { Command } from '../command.ts';
 import { ENDED_TASKS_MAX, printEndedTasks } from './ended-tasks.ts';
 import { findTask, scaleDownHint } from './find-task.ts';
+import { filterOf, searchLogs, type FilterOptions } from './log-search.ts';
+import { streamLogs, type LineOptions } from './log-socket.ts';
 
-export interface LogsOptions extends ListOptions {
+export interface LogsOptions extends ListOptions, FilterOptions, LineOptions {
   readonly list?: boolean;
   readonly until?: string;
   readonly follow?: boolean;
   readonly tail?: string;
   readonly since?: string;
-  readonly timestamps?: boolean;
-  readonly raw?: boolean;
 }
 
 const LOGS_EXAMPLES = {
-  service: ['swarm service logs --follow web', 'swarm service logs --list web'],
-  stack: ['swarm stack logs --follow shop', 'swarm stack logs --list shop'],
-  any: ['swarm logs --follow web', 'swarm logs --list', 'swarm logs web.3'],
+  service: [
+    'swarm service logs --follow web',
+    'swarm service logs --grep timeout --since 24h web',
+    'swarm service logs --list web',
+  ],
+  stack: [
+    'swarm stack logs --follow shop',
+    'swarm stack logs --level error --tail 20 shop',
+    'swarm stack logs --list shop',
+  ],
+  any: [
+    'swarm logs --follow web',
+    'swarm logs --grep timeout --since 24h web',
+    "swarm logs --regex 'status=5\\d\\d' --follow web",
+    'swarm logs --list',
+    'swarm logs web.3',
+  ],
 } as const;
 
 /** A task ID, or its prefix as lists show it. */
@@ -64,9 +75,16 @@ export function registerLogs(parent: Command, kind: 'service' | 'stack' | 'any')
 export function addLogsOptions(command: Command): Command {
   return command
     .option('-f, --follow', 'follow the log output')
-    .option('-n, --tail <lines>', 'number of most recent lines to show per task (default: all)')
+    .option(
+      '-n, --tail <lines>',
+      'number of most recent lines to show per task, or in total with a filter (default: all)',
+    )
     .option('--since <time>', 'show logs since a timestamp (2026-01-31T10:00:00Z) or for a duration (10m)')
     .option('--until <time>', 'show logs before a timestamp, or up to a duration ago')
+    .option('-g, --grep <text>', 'show only lines that contain the text')
+    .option('--regex <pattern>', 'show only lines that match a JavaScript regular expression')
+    .option('--case-sensitive', 'match the case in --grep or --regex')
+    .option('--level <debug|info|warn|error>', 'lowest level to show')
     .option('-t, --timestamps', 'show timestamps')
     .option('--raw', 'do not prefix lines with the task name');
 }
@@ -76,10 +94,18 @@ export function printLogs(
   select: StartFrame['select'],
   options: LogsOptions,
 ): Promise<void> {
-  return streamLogs(connection, { ...startFrame(options), select }, options);
+  const start = { ...startFrame(options), select };
+  const filter = filterOf(options);
+  return filter === undefined
+    ? streamLogs(connection, start, options)
+    : searchLogs(connection, { ...start, filter }, options);
 }
 
-function assertCompatible({ list, follow, tail, quiet, format = 'table' }: LogsOptions): void {
+function assertCompatible(options: LogsOptions): void {
+  const { list, follow, tail, quiet, format = 'table' } = options;
+  if (list === true && filterOf(options) !== undefined) {
+    throw new SwarmError('invalid_argument', '--list shows no log lines; omit --grep, --regex and --level');
+  }
   if (list === true && (follow === true || tail !== undefined)) {
     throw new SwarmError('invalid_argument', '--list shows no log lines; omit --follow and --tail');
   }
@@ -146,71 +172,4 @@ function parseTime(flag: string, text: string): number {
     );
   }
   return Math.max(0, Math.round(time));
-}
-
-function streamLogs(connection: Connection, start: StartFrame, options: LogsOptions): Promise<void> {
-  const socket = connection.openSocket(LOGS_PATH);
-  const reader = new LogReader();
-  const acknowledge = controlOutputFlow(socket);
-  const stop = (): void => {
-    socket.resume();
-    socket.close();
-  };
-  process.once('SIGINT', stop);
-  return new Promise<void>((resolve, reject) => {
-    socket.on('open', () => socket.send(JSON.stringify(start)));
-    socket.on('message', (data: Buffer) => {
-      const frame = readFrame(LogsServerFrame, data, reject);
-      if (frame === undefined) {
-        socket.close();
-        return;
-      }
-      try {
-        printFrame(frame, reader, options);
-      } catch (error) {
-        if (!isSwarmError(error)) {
-          throw error;
-        }
-        reject(error);
-        socket.close();
-      }
-      if (frame.t === 'end') {
-        socket.close();
-      } else if (frame.t === 'l') {
-        acknowledge(data.length);
-      }
-    });
-    socket.on('unexpected-response', (_request, response) => {
-      reject(
-        new SwarmError(
-          response.statusCode === 503 ? 'unavailable' : 'failed_precondition',
-          `the manager rejected the log request (HTTP ${String(response.statusCode)})`,
-        ),
-      );
-    });
-    socket.on('error', (error) =>
-      reject(new SwarmError('unavailable', `the log stream failed: ${error.message}`)),
-    );
-    socket.on('close', () => resolve());
-  }).finally(() => process.off('SIGINT', stop));
-}
-
-function printFrame(frame: LogsServerFrame, reader: LogReader, { timestamps, raw }: LogsOptions): void {
-  for (const line of reader.read(frame)) {
-    const atMs = Number(BigInt(line.tsNs) / 1_000_000n);
-    const time = timestamps === true ? `${new Date(atMs).toISOString()} ` : '';
-    const origin = raw === true ? '' : `${label(line)} | `;
-    (line.stream === 'stderr' ? process.stderr : process.stdout).write(`${time}${origin}${line.text}\n`);
-  }
-  if (frame.t === 'src' && frame.state !== 'ended') {
-    const subject = frame.taskIndex < 0 ? 'warning' : label(reader.task(frame.taskIndex));
-    note(`${subject}: ${frame.message ?? frame.state}`);
-  }
-}
-
-function label({ taskId, service, slot, node }: LogTask): string {
-  if (taskId === '') {
-    return '?';
-  }
-  return sanitizeLine(`${service}.${slot > 0 ? `${String(slot)}.` : ''}${taskId.slice(0, 12)}@${node}`);
 }

@@ -23,7 +23,7 @@ export function isPastPreparing(task: Task): boolean {
 }
 
 /** Whether a task has or had a container. One that was rejected or stopped while it was preparing has no logs. */
-function hasLogs(task: Task): boolean {
+export function hasLogs(task: Task): boolean {
   const { state, container } = task.status;
   const hasStarted = task.startedAtMs !== undefined || container?.containerId !== undefined;
   return isPastPreparing(task) && (hasStarted || !isTerminalState(state));
@@ -158,7 +158,7 @@ class LogReader {
     taskId: string,
     { sinceMs: readMs }: LogCursor,
   ): Parameters<LeaderStreamPorts['openOnNode']>[1] {
-    const { follow, tail, sinceMs = readMs, untilMs, stdout, stderr } = this.#request;
+    const { follow, tail, sinceMs = readMs, untilMs, stdout, stderr, filter } = this.#request;
     return defined({
       kind: 'logs',
       taskId,
@@ -168,6 +168,7 @@ class LogReader {
       stderr,
       sinceMs: sinceMs === undefined ? undefined : Math.max(sinceMs, readMs ?? sinceMs),
       untilMs,
+      filter,
     });
   }
 

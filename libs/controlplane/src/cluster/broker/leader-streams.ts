@@ -2,7 +2,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import { supports, isClientRun, originServiceIdOf, type Task } from '@skep/model';
 import { nodeTitle, preStartTasksOf } from '@skep/orchestrator';
 import type { StoreEvent } from '@skep/store';
-import { isTaskStream } from '@skep/wire';
+import { isTaskStream, type StreamOpen } from '@skep/wire';
 
 import { isPastPreparing, readLogs, type LogRequest } from './follow-logs.ts';
 import { HostClient } from './host-client.ts';
@@ -22,7 +22,7 @@ export class LeaderStreams {
 
   constructor(ports: LeaderStreamPorts, openRun: OpenRun) {
     this.#openRun = openRun;
-    this.#ports = ports;
+    this.#ports = { ...ports, openOnNode: (nodeId, open) => openSupported(ports, nodeId, open) };
   }
 
   /** @throws SwarmError `not_found`, `failed_precondition` (not started yet), `unavailable` (node not connected). */
@@ -217,6 +217,19 @@ export class LeaderStreams {
     byNode.forEach((ids) => ids.sort());
     return byNode;
   }
+}
+
+/** @throws SwarmError `unimplemented` for a log filter on an older agent, whose session it would end. */
+function openSupported(ports: LeaderStreamPorts, nodeId: string, open: StreamOpen): StreamSource['stream'] {
+  ports.view((tx) => {
+    if ('filter' in open && open.filter !== undefined && !supports(tx.get('node', nodeId), 'logSearch')) {
+      throw new SwarmError(
+        'unimplemented',
+        `Skep on ${nodeTitle(tx, nodeId)} is too old to search logs; upgrade that node`,
+      );
+    }
+  });
+  return ports.openOnNode(nodeId, open);
 }
 
 /** The log of a service includes its `pre_start` steps. */

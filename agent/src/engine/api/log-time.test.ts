@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { toEpochNanoseconds } from './log-stream.ts';
+import { toEpochNanoseconds } from './log-time.ts';
 
 test.each([
   ['1970-01-01T00:00:01.000000002Z', '1000000002'],

@@ -1,5 +1,6 @@
 /** Error, warning, information, debug. */
-export type LogLevel = 'E' | 'W' | 'I' | 'D';
+export const LOG_LEVELS = ['E', 'W', 'I', 'D'] as const;
+export type LogLevel = (typeof LOG_LEVELS)[number];
 
 /** Only the start of a line is searched, because later text belongs to the message. */
 const HEAD_CHARS = 600;
@@ -42,6 +43,10 @@ const UPPERCASE = new RegExp(`(?:^|[\\s|:\\]])(${ANY_LEVEL.toUpperCase()})(?=[\\
 const CRASH =
   /^(?:Traceback \(most recent call last\)|(?:Uncaught )?\w*(?:Error|Exception)\b: |Exception in thread )/;
 
+export function withoutColors(text: string): string {
+  return text.includes('\u001b') ? text.replaceAll(COLOR_CODES, '') : text;
+}
+
 function fromKeyword(word: string | undefined): LogLevel | null {
   return word === undefined ? null : (LEVELS[word.toLowerCase()] ?? null);
 }
@@ -61,7 +66,7 @@ function fromNumber(level: number): LogLevel {
 
 /** Detects the level of a log line in the common formats. Returns null if it has none. */
 export function logLevelOf(line: string): LogLevel | null {
-  const head = line.slice(0, HEAD_CHARS).replaceAll(COLOR_CODES, '').trimStart();
+  const head = withoutColors(line.slice(0, HEAD_CHARS)).trimStart();
   if (head.startsWith('{')) {
     const [, word, number] = JSON_LEVEL.exec(head) ?? [];
     return number === undefined ? fromKeyword(word) : fromNumber(Number(number));
@@ -84,4 +89,14 @@ export function logLevelOf(line: string): LogLevel | null {
 /** Whether a line continues the previous one, as in a stack trace. */
 export function isContinuation(line: string): boolean {
   return /^(?:\s+\S|Caused by: )/.test(line);
+}
+
+/** Whether a line takes the level of the previous one, so that a stack trace stays with its error. */
+export function inheritsLevel(line: string): boolean {
+  return isContinuation(line) && logLevelOf(line) === null;
+}
+
+/** Returns the level of a line that follows a line of the level `previous`. */
+export function logLevelAfter(previous: LogLevel | null, line: string): LogLevel | null {
+  return logLevelOf(line) ?? (isContinuation(line) ? previous : null);
 }
