@@ -1,43 +1,39 @@
+import type { LogLevel } from '@skep/model/log-search';
+
 /** A buffered log line. The timestamp is a string, because nanoseconds exceed the safe integer range. */
 export interface LogLine {
   readonly seq: number;
   readonly tsNs: string;
   readonly task: number;
-  readonly isErr: boolean;
-  readonly level: 'E' | 'W' | 'I' | 'D' | null;
+  readonly level: LogLevel | null;
   readonly text: string;
-  readonly isLate: boolean;
-  /** Match offsets from `Matcher.marksIn`. Set only on lines sent to the page. */
-  readonly marks?: readonly number[];
+  /** The start and end offset of each match. */
+  readonly marks: readonly number[] | undefined;
 }
 
-export const LINES_MAX = 200_000;
-export const BYTES_MAX = 64 * 1024 * 1024;
+const LINES_MAX = 200_000;
+const BYTES_MAX = 64 * 1024 * 1024;
 /** The approximate memory per line, excluding its text. */
 const LINE_OVERHEAD_BYTES = 96;
 
-export interface RingLimits {
+interface RingLimits {
   readonly lines: number;
   readonly bytes: number;
 }
 
 /**
- * Ring buffer of log lines, bounded by count and by size. Lines get sequence numbers from 0, which are never reused.
+ * Ring buffer of log lines, bounded by count and by size. Lines have consecutive sequence numbers, which can be negative.
  */
 export class LogRing {
+  hasEvicted = false;
   readonly #limits: RingLimits;
-  readonly #onEvict: ((line: LogLine) => void) | undefined;
   #lines: LogLine[] = [];
   #first = 0;
   #start = 0;
   #bytes = 0;
 
-  constructor(
-    limits: RingLimits = { lines: LINES_MAX, bytes: BYTES_MAX },
-    onEvict?: (line: LogLine) => void,
-  ) {
+  constructor(limits: RingLimits = { lines: LINES_MAX, bytes: BYTES_MAX }) {
     this.#limits = limits;
-    this.#onEvict = onEvict;
   }
 
   /** The sequence number of the oldest buffered line. */
@@ -45,9 +41,8 @@ export class LogRing {
     return this.#first;
   }
 
-  /** The sequence number of the next line. */
-  get end(): number {
-    return this.#first + this.size;
+  get isFull(): boolean {
+    return this.size >= this.#limits.lines || this.#bytes >= this.#limits.bytes;
   }
 
   get size(): number {
@@ -59,22 +54,33 @@ export class LogRing {
     return index < 0 ? undefined : this.#lines[this.#start + index];
   }
 
-  push(line: Omit<LogLine, 'seq'>): LogLine {
-    const stored: LogLine = { ...line, seq: this.end };
-    this.#lines.push(stored);
-    this.#bytes += line.text.length * 2 + LINE_OVERHEAD_BYTES;
+  /** Returns the lines from index `from` to `to` (exclusive). The oldest line has the index 0. */
+  slice(from: number, to: number): readonly LogLine[] {
+    return this.#lines.slice(this.#start + Math.max(0, from), this.#start + Math.max(0, to));
+  }
+
+  /** Adds older lines. It evicts none, so the caller must check `isFull`. */
+  prepend(lines: readonly Omit<LogLine, 'seq'>[]): void {
+    this.#first -= lines.length;
+    this.#lines = [
+      ...lines.map((line, index) => ({ ...line, seq: this.#first + index })),
+      ...this.slice(0, Infinity),
+    ];
+    this.#start = 0;
+    this.#bytes += lines.reduce((sum, line) => sum + bytesOf(line), 0);
+  }
+
+  push(line: Omit<LogLine, 'seq'>): void {
+    this.#lines.push({ ...line, seq: this.#first + this.size });
+    this.#bytes += bytesOf(line);
     while (this.size > this.#limits.lines || (this.#bytes > this.#limits.bytes && this.size > 1)) {
       this.#dropOldest();
     }
-    return stored;
   }
 
   #dropOldest(): void {
-    const oldest = this.#lines[this.#start];
-    this.#bytes -= (oldest?.text.length ?? 0) * 2 + LINE_OVERHEAD_BYTES;
-    if (oldest !== undefined) {
-      this.#onEvict?.(oldest);
-    }
+    this.#bytes -= bytesOf(this.#lines[this.#start] ?? { text: '' });
+    this.hasEvicted = true;
     this.#start += 1;
     this.#first += 1;
     // Compact only when half of the array is unused, for amortized constant time.
@@ -83,4 +89,8 @@ export class LogRing {
       this.#start = 0;
     }
   }
+}
+
+function bytesOf({ text }: Pick<LogLine, 'text'>): number {
+  return text.length * 2 + LINE_OVERHEAD_BYTES;
 }

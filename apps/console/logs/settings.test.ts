@@ -6,10 +6,10 @@ import type { LogsTask } from '@skep/contract';
 import {
   DEFAULT_LOG_SETTINGS,
   parseLogSettings,
-  toLogFilter,
+  lineHref,
   sortedLabels,
   taskLabels,
-  toLogQuery,
+  toUrlQuery,
   nameColumnWidth,
 } from './settings.ts';
 
@@ -39,11 +39,10 @@ test('sizes the name column to the longest name, within bounds', () => {
   expect(nameColumnWidth(['web.1', `proxy@${'n'.repeat(63)}`])).toBe(32);
 });
 
-test('hides all tasks of a hidden slot, and ended tasks', () => {
-  const names = ['web.1', 'web.2', 'web.1'];
-  const settings = { ...DEFAULT_LOG_SETTINGS, hiddenNames: ['web.1', 'gone.4'] };
-  expect(toLogFilter(settings, names).hiddenTasks).toEqual([0, 2]);
-  expect(toLogFilter(DEFAULT_LOG_SETTINGS, names, new Set([1])).hiddenTasks).toEqual([1]);
+test('the link of a line keeps the sources and drops the filter', () => {
+  expect(lineHref('/logs?services=a%2Cb&q=x&last=1h&line=1-a')('1700000000-b')).toBe(
+    '/logs?services=a%2Cb&line=1700000000-b',
+  );
 });
 
 test('round-trips the settings through the URL', () => {
@@ -53,7 +52,9 @@ test('round-trips the settings through the URL', () => {
     isCaseSensitive: fc.boolean(),
     hiddenLevels: fc.subarray(['E', 'W', 'I', 'D']),
     hiddenNames: fc.subarray(['web.1', 'api.2', 'proxy@worker-1']),
-    cut: fc.option(
+    span: fc.constantFrom('live' as const, '7d' as const),
+    line: fc.constantFrom(undefined, '1700000000000000000-x1'),
+    range: fc.option(
       fc
         .tuple(fc.integer({ min: 0, max: 1e12 }), fc.integer({ min: 1, max: 1e9 }))
         .map(([fromMs, length]) => ({ fromMs, toMs: fromMs + length })),
@@ -63,15 +64,17 @@ test('round-trips the settings through the URL', () => {
   fc.assert(
     fc.property(arbitrarySettings, (settings) => {
       expect(
-        parseLogSettings(new URLSearchParams(new URLSearchParams(toLogQuery(settings)).toString())),
+        parseLogSettings(new URLSearchParams(new URLSearchParams(toUrlQuery(settings)).toString())),
       ).toEqual(settings);
     }),
   );
-  expect(Object.values(toLogQuery(DEFAULT_LOG_SETTINGS)).join('')).toBe('');
+  expect(Object.values(toUrlQuery(DEFAULT_LOG_SETTINGS)).join('')).toBe('');
 });
 
 test('ignores invalid URL parameters', () => {
-  expect(parseLogSettings(new URLSearchParams('hide=X,,E&from=yesterday&to=2026-01-01'))).toEqual({
+  expect(
+    parseLogSettings(new URLSearchParams('hide=X,,E&from=yesterday&to=2026-01-01&last=2y&line=7')),
+  ).toEqual({
     ...DEFAULT_LOG_SETTINGS,
     hiddenLevels: ['E'],
   });

@@ -1,7 +1,26 @@
 import type { LogsTask } from '@skep/contract';
+import { LOG_LEVELS } from '@skep/model/log-search';
 
-import { LEVELS, type TimeRange } from './histogram.ts';
-import type { LogFilter } from './matcher.ts';
+import type { TimeRange } from './histogram.ts';
+import { timeOfKey } from './line-key.ts';
+import type { LogQuery } from './messages.ts';
+
+const HOUR_MS = 3_600_000;
+
+/** Relative time ranges, which are followed. `live` has no start. */
+export const SPANS = {
+  live: undefined,
+  '15m': HOUR_MS / 4,
+  '1h': HOUR_MS,
+  '6h': 6 * HOUR_MS,
+  '24h': 24 * HOUR_MS,
+  '7d': 7 * 24 * HOUR_MS,
+} as const;
+export type Span = keyof typeof SPANS;
+
+export function isSpan(text: string): text is Span {
+  return Object.hasOwn(SPANS, text);
+}
 
 /** The log viewer's filter settings. They refer to tasks by name, so that they outlive a connection. */
 export interface LogSettings {
@@ -10,7 +29,11 @@ export interface LogSettings {
   readonly isCaseSensitive: boolean;
   readonly hiddenLevels: readonly string[];
   readonly hiddenNames: readonly string[];
-  readonly cut: TimeRange | undefined;
+  readonly span: Span;
+  /** Replaces the span. */
+  readonly range: TimeRange | undefined;
+  /** The key of a line. Its context replaces the filter and the time range. */
+  readonly line: string | undefined;
 }
 
 export const DEFAULT_LOG_SETTINGS: LogSettings = {
@@ -19,7 +42,9 @@ export const DEFAULT_LOG_SETTINGS: LogSettings = {
   isCaseSensitive: false,
   hiddenLevels: [],
   hiddenNames: [],
-  cut: undefined,
+  span: 'live',
+  range: undefined,
+  line: undefined,
 };
 
 function withoutStack(service: string): string {
@@ -58,30 +83,46 @@ export function nameColumnWidth(names: readonly string[]): number {
   );
 }
 
-/** Converts settings to a filter, which refers to tasks by index. */
-export function toLogFilter(
-  { hiddenNames, ...settings }: LogSettings,
-  names: readonly string[],
-  ended: ReadonlySet<number> = new Set(),
-): LogFilter {
-  const hiddenTasks = names.flatMap((name, at) => (hiddenNames.includes(name) || ended.has(at) ? [at] : []));
-  return { ...settings, hiddenTasks };
+export function toLogQuery(chosen: LogSettings, isRunningOnly: boolean): LogQuery {
+  const { line } = chosen;
+  const { pattern, isRegex, isCaseSensitive, hiddenLevels, hiddenNames, span, range } =
+    line === undefined ? chosen : DEFAULT_LOG_SETTINGS;
+  const text = pattern === '' ? undefined : { pattern, isRegex, isCaseSensitive };
+  const levels = LOG_LEVELS.filter((level) => !hiddenLevels.includes(level));
+  return {
+    filter: hiddenLevels.length === 0 ? text : { ...text, levels },
+    omit: hiddenNames,
+    isRunningOnly: isRunningOnly && line === undefined,
+    lastMs: range === undefined ? SPANS[span] : undefined,
+    range,
+    line,
+  };
 }
 
-/** The settings as URL parameters. Default values are empty. */
-export type LogQuery = Readonly<Record<'q' | 'plain' | 'case' | 'hide' | 'mute' | 'from' | 'to', string>>;
-
-export function toLogQuery(settings: LogSettings): LogQuery {
-  const { cut } = settings;
+/** Returns the settings as URL parameters. Default values are empty. */
+export function toUrlQuery(settings: LogSettings): Readonly<Record<string, string>> {
+  const { range } = settings;
   return {
     q: settings.pattern,
     plain: settings.isRegex ? '' : '1',
     case: settings.isCaseSensitive ? '1' : '',
     hide: settings.hiddenLevels.join(','),
     mute: settings.hiddenNames.join(','),
-    from: cut === undefined ? '' : new Date(cut.fromMs).toISOString(),
-    to: cut === undefined ? '' : new Date(cut.toMs).toISOString(),
+    last: settings.span === 'live' ? '' : settings.span,
+    from: range === undefined ? '' : new Date(range.fromMs).toISOString(),
+    to: range === undefined ? '' : new Date(range.toMs).toISOString(),
+    line: settings.line ?? '',
   };
+}
+
+/** Returns a function that links to a line on a page, without the page's current filter. */
+export function lineHref(pageHref: string): (key: string) => string {
+  const [path = '', search] = pageHref.split('?');
+  const query = new URLSearchParams(search);
+  Object.keys(toUrlQuery(DEFAULT_LOG_SETTINGS)).forEach((name) => query.delete(name));
+  query.set('line', '');
+  const prefix = `${path}?${query.toString()}`;
+  return (key) => prefix + key;
 }
 
 export function parseList(text: string | null): readonly string[] {
@@ -92,12 +133,15 @@ export function parseList(text: string | null): readonly string[] {
 export function parseLogSettings(query: URLSearchParams): LogSettings {
   const fromMs = Date.parse(query.get('from') ?? '');
   const toMs = Date.parse(query.get('to') ?? '');
+  const [last, line] = [query.get('last') ?? '', query.get('line') ?? ''];
   return {
     pattern: query.get('q') ?? '',
     isRegex: query.get('plain') !== '1',
     isCaseSensitive: query.get('case') === '1',
-    hiddenLevels: parseList(query.get('hide')).filter((each) => LEVELS.some((level) => level === each)),
+    hiddenLevels: parseList(query.get('hide')).filter((each) => LOG_LEVELS.some((level) => level === each)),
     hiddenNames: parseList(query.get('mute')),
-    cut: fromMs < toMs ? { fromMs, toMs } : undefined,
+    span: isSpan(last) ? last : 'live',
+    range: fromMs >= 0 && fromMs < toMs ? { fromMs, toMs } : undefined,
+    line: timeOfKey(line) === undefined ? undefined : line,
   };
 }

@@ -5,25 +5,21 @@ import type { LogsTask } from '@skep/contract';
  * mislabel buffered lines.
  */
 export class TaskIndexes {
-  readonly #byId = new Map<string, number>();
-  #byRemoteIndex = new Map<number, number>();
+  readonly #byId = new Map<string, LogsTask>();
 
-  /** Resets the mapping for a new connection. */
-  connected(): void {
-    this.#byRemoteIndex = new Map();
+  get size(): number {
+    return this.#byId.size;
   }
 
-  /** Registers the connection's tasks and returns them with stable indexes. */
-  add(tasks: readonly LogsTask[]): readonly LogsTask[] {
-    return tasks.map(([remoteIndex, id, service, slot, node, version]) => {
-      const index = this.#byId.get(id) ?? this.#byId.size;
-      this.#byId.set(id, index);
-      this.#byRemoteIndex.set(remoteIndex, index);
-      return [index, id, service, slot, node, version];
-    });
+  /** In the order of their indexes. */
+  list(): readonly LogsTask[] {
+    return [...this.#byId.values()];
   }
 
-  of(remoteIndex: number): number {
-    return this.#byRemoteIndex.get(remoteIndex) ?? remoteIndex;
+  /** Registers a task of a connection, and returns it with its stable index. */
+  add([, id, ...rest]: LogsTask): LogsTask {
+    const task = this.#byId.get(id) ?? [this.#byId.size, id, ...rest];
+    this.#byId.set(id, task);
+    return task;
   }
 }

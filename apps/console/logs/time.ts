@@ -1,6 +1,6 @@
-export function millisecondsOf(tsNs: string): number {
-  return Number(tsNs.slice(0, -6));
-}
+import { millisecondsOf } from '@skep/model/log-search';
+
+export { millisecondsOf };
 
 export function isoTime(tsNs: string): string {
   const ms = millisecondsOf(tsNs);

@@ -1,6 +1,5 @@
 import type { LogsSelect } from '@skep/contract';
 
-import type { LogRange } from '../../logs/messages.ts';
 import type { LogSettings } from '../../logs/settings.ts';
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
 
@@ -12,7 +11,8 @@ export interface PinnedView {
   readonly project?: string;
   /** A stable key for a selection whose members change dynamically. */
   readonly chosen?: string;
-  readonly range: LogRange;
+  /** The page that the links of lines open. */
+  readonly pageHref?: string;
   readonly isCurrentOnly: boolean;
   readonly first: LogSettings;
 }

@@ -13,27 +13,16 @@ import {
 } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Level } from '../../logs/histogram.ts';
-import type { LogLine } from '../../logs/ring.ts';
 import { nameColumnWidth } from '../../logs/settings.ts';
-import { isoTime, millisecondsOf } from '../../logs/time.ts';
 import type { LogsHandle } from '../../logs/use-logs.ts';
-import { seriesStyle } from '../../ui/charts/series.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useClock } from '../../ui/format/quantity.tsx';
-import { Ansi } from './ansi.tsx';
+import { LogRow, type LineLinks } from './log-row.tsx';
 import { useBoundary } from './use-boundary.ts';
 
 const ROW_PX = 20;
 const OVERSCAN_ROWS = 30;
 const WRAPPED_ROWS = 400;
-
-export const LEVEL_TEXT: Readonly<Record<Level, string>> = {
-  E: 'text-bad font-bold',
-  W: 'text-warn font-bold',
-  I: 'text-muted',
-  D: 'text-off',
-};
 
 interface LogLinesProps {
   readonly logs: LogsHandle;
@@ -43,6 +32,7 @@ interface LogLinesProps {
   readonly isWrapped: boolean;
   readonly isFollowing: boolean;
   readonly onFollow: (isFollowing: boolean) => void;
+  readonly links: LineLinks;
 }
 
 /** Scroll position at which the last line shows, in px. */
@@ -92,7 +82,7 @@ function useRowWindow(
  * Shows log lines as a virtual list of 20 px rows. With wrapping, it renders a few hundred lines at their natural
  * height.
  */
-export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollow }: LogLinesProps) {
+export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollow, links }: LogLinesProps) {
   const t = useTranslations('logs');
   const clock = useClock();
   const box = useRef<HTMLDivElement>(null);
@@ -108,7 +98,7 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
     box,
     logs,
     isWrapped,
-    isActive ? boundary : undefined,
+    isActive && boundary >= 0 ? boundary : undefined,
   );
 
   const stopFollowing = useCallback(() => {
@@ -169,15 +159,21 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
     };
   }, []);
 
+  const middle = isFollowing ? lines.length - 1 : Math.floor(lines.length / 2);
+  const tabStop = lines[boundary - from] ?? lines[middle];
+  const linkTitle = t('lineLink');
   const rows = lines.map((line, index) => (
-    <Row
+    <LogRow
       key={line.seq}
       line={line}
       clock={clock}
       name={names[line.task] ?? ''}
       colour={colours[line.task] ?? 0}
       isWrapped={isWrapped}
-      isBoundary={boundary > 0 && from + index === boundary}
+      isBoundary={from + index === boundary}
+      links={links}
+      linkTitle={linkTitle}
+      isTabStop={line === tabStop}
     />
   ));
   return (
@@ -206,6 +202,8 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
           }
           updateWindow();
         }}
+        // A focused link must not scroll out of the rendered rows.
+        onKeyUp={({ target }) => target instanceof HTMLAnchorElement && isFollowing && stopFollowing()}
         onWheel={release}
         onPointerDown={release}
         onKeyDown={(event) => {
@@ -247,52 +245,6 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
           {t('newLines', { count: missed })}
         </button>
       ) : null}
-    </div>
-  );
-}
-
-interface RowProps {
-  readonly line: LogLine;
-  readonly clock: (atMs: number) => string;
-  readonly name: string;
-  readonly colour: number;
-  readonly isWrapped: boolean;
-  /** The lines above this one were added by "Load older". */
-  readonly isBoundary: boolean;
-}
-
-function Row({ line, clock, name, colour, isWrapped, isBoundary }: RowProps) {
-  const ms = millisecondsOf(line.tsNs);
-  const time = Number.isFinite(ms) ? `${clock(ms)}.${String(ms % 1000).padStart(3, '0')}` : '';
-  return (
-    <div
-      data-boundary={isBoundary ? '' : undefined}
-      className={clsx(
-        'flex gap-2 px-4 font-mono text-xs leading-5 hover:bg-surface sm:px-6',
-        isWrapped ? 'max-sm:flex-wrap max-sm:gap-y-0' : 'h-5 whitespace-pre',
-        line.level === 'E' && 'bg-bad/10',
-        isBoundary && 'border-t border-dashed border-accent',
-      )}
-    >
-      <time dateTime={isoTime(line.tsNs)} className="shrink-0 text-muted select-none">
-        {time}
-      </time>
-      <span className={clsx('w-2 shrink-0', LEVEL_TEXT[line.level ?? 'I'])}>{line.level ?? ' '}</span>
-      <span
-        title={name}
-        className="series shrink-0 truncate max-sm:max-w-48 sm:w-(--name)"
-        style={seriesStyle(colour)}
-      >
-        {name}
-      </span>
-      <span
-        className={clsx(
-          'min-w-0',
-          isWrapped ? 'break-words whitespace-pre-wrap max-sm:basis-full' : 'whitespace-pre',
-        )}
-      >
-        <Ansi text={line.text} marks={line.marks} />
-      </span>
     </div>
   );
 }

@@ -4,11 +4,13 @@ import clsx from 'clsx';
 import { CaseSensitive, Regex } from 'lucide-react';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import { LEVELS, type Level } from '../../logs/histogram.ts';
+import { LOG_LEVELS } from '@skep/model/log-search';
+
+import type { LogsState } from '../../logs/messages.ts';
 import type { LogSettings } from '../../logs/settings.ts';
 import { seriesPattern, seriesStyle } from '../../ui/charts/series.tsx';
 import { IconButton } from '../../ui/controls/button.tsx';
-import { LEVEL_TEXT } from './log-lines.tsx';
+import { LEVEL_TEXT } from './log-row.tsx';
 
 interface ToggleProps {
   readonly label: string;
@@ -54,13 +56,14 @@ export function MatchToggles({ settings: { isRegex, isCaseSensitive }, onChange 
 }
 
 interface SocketStateProps {
-  readonly state: 'connecting' | 'open' | 'lost' | 'ended';
+  readonly logs: LogsState;
   readonly isFollowing: boolean;
 }
 
-/** Shows the connection state, and whether following is paused. */
-export function SocketState({ state, isFollowing }: SocketStateProps) {
+/** Shows the state of the search and the connection, and whether following is paused. */
+export function SocketState({ logs: { socket, search }, isFollowing }: SocketStateProps) {
   const t = useTranslations('logs');
+  const state = search === 'done' || socket === 'lost' ? socket : search;
   const isPaused = state === 'open' && !isFollowing;
   return (
     <span role="status" className="mr-1 inline-flex items-center gap-1.5 text-xs text-muted">
@@ -77,7 +80,7 @@ export function SocketState({ state, isFollowing }: SocketStateProps) {
 }
 
 interface LevelTogglesProps {
-  readonly counts: Readonly<Record<Level, number>>;
+  readonly counts: Readonly<Record<'E' | 'W', number>>;
   readonly hidden: readonly string[];
   readonly onChange: (hidden: readonly string[]) => void;
 }
@@ -91,7 +94,7 @@ export function LevelToggles({ counts, hidden, onChange }: LevelTogglesProps) {
       aria-label={t('levels')}
       className="flex gap-px overflow-hidden rounded-sm border border-line"
     >
-      {LEVELS.map((level) => {
+      {LOG_LEVELS.map((level) => {
         const isShown = !hidden.includes(level);
         return (
           <button
@@ -110,7 +113,7 @@ export function LevelToggles({ counts, hidden, onChange }: LevelTogglesProps) {
               {level}
             </span>
             <span className="sr-only">{t(`levelNames.${level}`)}</span>
-            {level === 'E' || level === 'W' ? (
+            {isShown && (level === 'E' || level === 'W') ? (
               <span className="text-muted">{format.number(counts[level], { notation: 'compact' })}</span>
             ) : null}
           </button>

@@ -46,8 +46,8 @@ export function LogToolbar(props: LogToolbarProps) {
     <div className="flex flex-wrap items-center gap-2 border-b border-line px-6 py-2">
       {filter}
       {matching}
-      {count}
       {toggles}
+      {count}
       <span className="flex flex-1 items-center justify-end gap-1">
         {link}
         {status}

@@ -1,23 +1,17 @@
 'use client';
 
 import { ArrowDownToLine, Download, PanelBottom, WrapText } from 'lucide-react';
-import { useCallback, useEffect, useMemo, useState } from 'react';
+import { usePathname, useSearchParams } from 'next/navigation';
+import { useEffect, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { LogsSelect } from '@skep/contract';
-import { isEnded } from '@skep/reasons';
+import { patternError } from '@skep/model/log-search';
 
 import { useProjectSelection } from '../../api/project.ts';
-import { useLive } from '../../live/live.tsx';
-import type { LogRange } from '../../logs/messages.ts';
-import { longerTail } from '../../logs/range.ts';
-import {
-  DEFAULT_LOG_SETTINGS,
-  sortedLabels,
-  toLogFilter,
-  taskLabels,
-  type LogSettings,
-} from '../../logs/settings.ts';
+import { totalsOf } from '../../logs/histogram.ts';
+import type { LogQuery } from '../../logs/messages.ts';
+import { lineHref, sortedLabels, taskLabels, toLogQuery, type LogSettings } from '../../logs/settings.ts';
 import { useLogs, type LogsHandle } from '../../logs/use-logs.ts';
 import { download } from '../../ui/browser/download.ts';
 import { useIsPhone } from '../../ui/browser/media.ts';
@@ -30,9 +24,12 @@ import { LogLines } from './log-lines.tsx';
 import { Notices, useGaps } from './log-notices.tsx';
 import { LevelToggles, MatchToggles, SocketState, TaskToggles, Toggle } from './log-toggles.tsx';
 import { LogToolbar } from './log-toolbar.tsx';
+import { TimePicker } from './time-picker.tsx';
+import { useLogSettings, type LogSettingsHandle } from './use-log-settings.ts';
 
-const LAST_LINES: LogRange = { tail: 500 };
 const NO_KEYS: Readonly<Record<string, () => void>> = {};
+/** No frame reports that a node is back, so a followed log repeats its search. */
+const RETRY_MS = 30_000;
 
 interface LogViewerProps {
   readonly select: LogsSelect;
@@ -45,12 +42,12 @@ interface LogViewerProps {
   /** The prefix of the downloaded file's name. */
   readonly name: string;
   readonly emptyHint?: string;
-  readonly range?: LogRange;
-  /** Hides tasks that have ended. */
+  /** Omits tasks that have ended. */
   readonly isCurrentOnly?: boolean;
-  /** The initial filter settings. */
-  readonly first?: LogSettings;
-  readonly onSettingsChange?: (settings: LogSettings) => void;
+  /** The initial settings of a viewer in the dock or in a dialog. Without them, the settings are in the URL. */
+  readonly first?: Partial<LogSettings>;
+  /** With `first`: the page that the links of lines open. */
+  readonly pageHref?: string;
   /** The link to the list of ended tasks. */
   readonly endedHref?: string;
   /** The viewer is in the dock. */
@@ -59,82 +56,89 @@ interface LogViewerProps {
   readonly areOptionsOpen?: boolean;
 }
 
-/** Shows the merged logs of several tasks, with filters and a follow mode. */
+/** Searches and follows the merged logs of several tasks. The nodes apply the filter. */
 export function LogViewer(props: LogViewerProps) {
-  return <Viewer key={JSON.stringify([props.chosen ?? props.select, props.range, props.path])} {...props} />;
+  const handle = useLogSettings(props.first);
+  return (
+    <Viewer key={JSON.stringify([props.chosen ?? props.select, props.path])} {...props} handle={handle} />
+  );
 }
 
-/** Returns the logs, and a function that reads them again with a longer tail if that can add lines. */
-function useGrowingLogs({ select, range: initial = LAST_LINES, path, project }: LogViewerProps) {
-  const [range, setRange] = useState(initial);
-  const [isFollowing, setFollowing] = useState(true);
-  const logs = useLogs(select, range, path, project);
-  const tail = longerTail(range.tail);
-  const { cutoff } = logs;
-  const loadOlder =
-    cutoff?.reason === 'tail' && tail !== undefined
-      ? () => {
-          setRange({ ...range, tail, boundaryMs: cutoff.atMs });
-          setFollowing(false);
-        }
-      : undefined;
-  return { logs, range, loadOlder, isFollowing, setFollowing };
+/** Returns the logs with their scroll state, which starts again with each query and each older page. */
+function useScrolledLogs({ select, path, project }: LogViewerProps, query: LogQuery) {
+  const logs = useLogs(select, query, path, project);
+  const key = JSON.stringify(query);
+  const initial = { key, pages: 0, isFollowing: query.line === undefined };
+  const [scroll, setScroll] = useState(initial);
+  if (scroll.key !== key) {
+    setScroll(initial);
+  }
+  const { isFollowing, pages } = scroll;
+  const { reload, search, socket, gaps } = logs;
+  const mayRecover = gaps.some(({ code }) => ['unreachable', 'busy', 'stream'].includes(code));
+  const shouldRetry = mayRecover && isFollowing && pages === 0 && search === 'done' && socket !== 'ended';
+  useEffect(() => {
+    const timer = shouldRetry ? setTimeout(reload, RETRY_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [shouldRetry, reload]);
+  return {
+    logs,
+    isFollowing,
+    listKey: `${key}${String(pages)}`,
+    setFollowing: (isOn: boolean) =>
+      setScroll((old) => (old.isFollowing === isOn ? old : { ...old, isFollowing: isOn })),
+    loadOlder: () => {
+      logs.loadOlder();
+      // An empty list has no position to keep.
+      setScroll({ key, pages: pages + 1, isFollowing: logs.shown === 0 });
+    },
+  };
 }
 
-/** Returns the message for a log without visible lines. It must not claim silence for lines that were not read. */
-function useEmptyText(logs: LogsHandle, hasGaps: boolean, hint: string | undefined): string {
+/** Returns the message for a log without lines. It must not claim silence for lines that were not searched. */
+function useEmptyText(logs: LogsHandle, query: LogQuery, hasGaps: boolean, hint: string | undefined): string {
   const t = useTranslations('logs');
-  const c = useTranslations('common');
-  if (logs.total > 0) {
-    return t('noMatch', { total: logs.total });
+  if (logs.search === 'searching') {
+    return t('searching');
+  }
+  if (query.filter !== undefined || query.omit.length > 0) {
+    return t(hasGaps ? 'noMatchPartial' : 'noMatch');
   }
   if (hasGaps) {
     return t('noneLoaded');
   }
-  return logs.socket === 'connecting' ? c('loading') : (hint ?? t('empty'));
+  return (query.range ?? query.lastMs ?? query.line) === undefined ? (hint ?? t('empty')) : t('emptyRange');
 }
 
-function Viewer(props: LogViewerProps) {
-  const { select, name, first = DEFAULT_LOG_SETTINGS, onSettingsChange } = props;
-  const { isCurrentOnly = false, isPinned = false, path, chosen } = props;
+/** Shows the number of matches. */
+function MatchCount({ logs }: { readonly logs: LogsHandle }) {
   const t = useTranslations('logs');
-  const c = useTranslations('common');
-  const { logs, range, loadOlder, isFollowing, setFollowing } = useGrowingLogs(props);
+  const count = Math.max(logs.shown, totalsOf(logs.histogram).all);
+  const isExact = logs.search === 'done' && logs.countedFromMs === undefined && logs.gaps.length === 0;
+  return count === 0 ? null : (
+    <span className="text-xs text-muted figures">{t(isExact ? 'matches' : 'matchesMin', { count })}</span>
+  );
+}
+
+function Viewer({ handle, ...props }: LogViewerProps & { readonly handle: LogSettingsHandle }) {
+  const { select, name, isCurrentOnly = false, isPinned = false, path, chosen } = props;
+  const { settings, applied, change } = handle;
+  const t = useTranslations('logs');
+  const invalid = patternError(applied);
+  const query = toLogQuery(invalid === undefined ? applied : { ...applied, isRegex: false }, isCurrentOnly);
+  const { logs, listKey, loadOlder, isFollowing, setFollowing } = useScrolledLogs(props, query);
   const isPhone = useIsPhone();
-  const [settings, setSettings] = useState(first);
   const [wrapChoice, setWrap] = useState<boolean>();
   const isWrapped = wrapChoice ?? isPhone;
   const names = useMemo(() => taskLabels(logs.tasks), [logs.tasks]);
   const slotNames = useMemo(() => sortedLabels(names), [names]);
   const colours = useMemo(() => names.map((each) => slotNames.indexOf(each)), [names, slotNames]);
-  const gaps = useGaps(logs, names);
-  const emptyText = useEmptyText(logs, gaps.all.length > 0, props.emptyHint);
-
-  const { store } = useLive();
+  const gaps = useGaps(logs);
+  const emptyText = useEmptyText(logs, query, gaps.all.length > 0, props.emptyHint);
   const { scope } = useProjectSelection();
-  // The store does not have the tasks of another project.
-  const ended =
-    isCurrentOnly && (props.project ?? scope) === scope
-      ? logs.tasks.flatMap(([index, id]) => {
-          const task = store.get('tasks', id);
-          return task === undefined || isEnded(task) ? [index] : [];
-        })
-      : [];
-  // Serialized, so that new tasks retrigger the effect only if the filter really changes.
-  const filter = JSON.stringify(toLogFilter(settings, names, new Set(ended)));
-  const { setFilter } = logs;
-  useEffect(() => {
-    setFilter(JSON.parse(filter) as ReturnType<typeof toLogFilter>);
-  }, [filter, setFilter]);
+  const currentHref = `${usePathname()}?${useSearchParams().toString()}`;
+  const pageHref = props.first === undefined ? currentHref : props.pageHref;
 
-  const change = useCallback(
-    (part: Partial<LogSettings>) => {
-      const next = { ...settings, ...part };
-      setSettings(next);
-      onSettingsChange?.(next);
-    },
-    [settings, onSettingsChange],
-  );
   // A pinned viewer stays mounted on every page, even when hidden, so only the page's viewer handles shortcuts.
   useShortcuts(isPinned ? NO_KEYS : { f: () => setFollowing(true), w: () => setWrap(!isWrapped) });
   const save = () => {
@@ -145,10 +149,10 @@ function Viewer(props: LogViewerProps) {
   };
   const pin = () => {
     const view = {
-      range,
       isCurrentOnly,
       first: settings,
       project: scope,
+      ...(pageHref === undefined ? {} : { pageHref }),
       ...(path === undefined ? {} : { path }),
       ...(chosen === undefined ? {} : { chosen }),
     };
@@ -171,17 +175,12 @@ function Viewer(props: LogViewerProps) {
           />
         }
         matching={<MatchToggles settings={settings} onChange={change} />}
-        count={
-          logs.shown < logs.total ? (
-            <span className="text-xs text-muted figures">
-              {c('shownOf', { shown: logs.shown, total: logs.total })}
-            </span>
-          ) : null
-        }
+        count={query.filter === undefined ? null : <MatchCount logs={logs} />}
         toggles={
           <>
+            <TimePicker settings={settings} onChange={change} />
             <LevelToggles
-              counts={logs.counts}
+              counts={totalsOf(logs.histogram)}
               hidden={settings.hiddenLevels}
               onChange={(hiddenLevels) => change({ hiddenLevels })}
             />
@@ -199,7 +198,7 @@ function Viewer(props: LogViewerProps) {
             </LinkButton>
           )
         }
-        status={<SocketState state={logs.socket} isFollowing={isFollowing && settings.cut === undefined} />}
+        status={<SocketState logs={logs} isFollowing={isFollowing} />}
         actions={
           <>
             <Toggle label={t('wrap')} isOn={isWrapped} onToggle={() => setWrap(!isWrapped)}>
@@ -222,23 +221,35 @@ function Viewer(props: LogViewerProps) {
       {logs.histogram === undefined ? null : (
         <LogHistogram
           histogram={logs.histogram}
-          isCutOff={logs.cutoff !== undefined}
-          selection={settings.cut}
-          onSelect={(cut) => change({ cut })}
+          countedFromMs={logs.countedFromMs}
+          isZoomed={settings.range !== undefined}
+          onZoom={(range) => change({ range })}
         />
       )}
-      <Notices logs={logs} failures={gaps.failures} onLoadOlder={loadOlder} />
-      {logs.shown === 0 && (logs.refused === undefined || logs.total > 0) ? (
+      <Notices
+        logs={logs}
+        failures={gaps.failures}
+        patternError={invalid}
+        line={query.line}
+        onLoadOlder={loadOlder}
+        onLeaveLine={() => change({})}
+      />
+      {logs.shown === 0 && logs.error === undefined ? (
         <p className="px-4 py-8 text-muted sm:px-6">{emptyText}</p>
       ) : null}
       <LogLines
-        key={range.tail}
+        key={listKey}
         logs={logs}
         names={names}
         colours={colours}
         isWrapped={isWrapped}
         isFollowing={isFollowing}
         onFollow={setFollowing}
+        links={{
+          linked: query.line,
+          hrefOf: pageHref === undefined ? undefined : lineHref(pageHref),
+          onOpen: props.first === undefined ? handle.open : undefined,
+        }}
       />
     </section>
   );

@@ -11,7 +11,7 @@ interface BoundaryOptions {
 }
 
 /**
- * Keeps the line where the log started before "Load older" in the middle of the view, while older lines arrive above
+ * Keeps the linked line, or the one where the log started before "Load older", in the middle of the view, while older lines arrive above
  * it. It applies to a list that mounts without following. `release` ends the hold, and following makes it inactive.
  */
 export function useBoundary(
@@ -26,7 +26,7 @@ export function useBoundary(
   const isHeld = state === 'held';
   useLayoutEffect(() => {
     const element = box.current;
-    if (element !== null && isHeld) {
+    if (element !== null && isHeld && boundary >= 0) {
       const top =
         rowPx === undefined
           ? element.querySelector<HTMLElement>('[data-boundary]')?.offsetTop

@@ -22,8 +22,6 @@ const LogViewer = lazyNamed(async () => (await import('../../components/logs/log
 
 const POLL_INTERVAL_MS = 15_000;
 const ROWS_MAX = 500;
-/** Ended tasks cannot add lines, so the viewer starts with more of them than for running tasks. */
-const TASK_RANGE = { tail: 20_000 };
 
 type Scope = { readonly service?: string; readonly stack?: string };
 
@@ -44,12 +42,7 @@ export function EndedTasksScreen() {
       <Page title={shown} crumbs={[...crumbs, { label: title, href: routes.endedTasks(scope) }]}>
         <PageFill>
           <LazyBoundary fallback={<Loading />}>
-            <LogViewer
-              select={select}
-              name={shown}
-              emptyHint={t('noOutput')}
-              {...(task ? { range: TASK_RANGE } : {})}
-            />
+            <LogViewer select={select} name={shown} emptyHint={t('noOutput')} />
           </LazyBoundary>
         </PageFill>
       </Page>

@@ -1,25 +1,22 @@
 'use client';
 
 import clsx from 'clsx';
-import { useSearchParams } from 'next/navigation';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { OptionsButton } from '../../components/logs/options-button.tsx';
 import { useIsLoaded } from '../../live/live.tsx';
-import type { TimeRange } from '../../logs/histogram.ts';
-import { parseLogSettings, parseList, toLogQuery, type LogSettings } from '../../logs/settings.ts';
+import { parseList } from '../../logs/settings.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
-import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
+import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { Page, PageFill } from '../../ui/layout/page.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { SourcePicker } from './source-picker.tsx';
-import { ALL, NAMES_MAX, isTruncated, isSpan, rangeOf, type Sources, type SourceKind } from './sources.ts';
-import { TimePicker } from './time-picker.tsx';
+import { ALL, NAMES_MAX, isTruncated, type Sources, type SourceKind } from './sources.ts';
 import { useAvailableSources, useSelection } from './use-selection.ts';
 
 const LogViewer = lazyNamed(async () => (await import('../../components/logs/log-viewer.tsx')).LogViewer);
@@ -39,19 +36,13 @@ export function LogsScreen() {
 
 function Explorer() {
   const t = useTranslations('logs');
-  const search = useSearchParams();
   const available = useAvailableSources();
   const [services, setServices] = useQueryState('services');
   const [stacks, setStacks] = useQueryState('stacks');
   const [nodes, setNodes] = useQueryState('nodes');
-  const [last, setLast] = useQueryState('last', 'live');
   const [ended, setEnded] = useQueryState('ended', 'yes');
-  const [choice, setChoice] = useState(() => parseLogSettings(new URLSearchParams(search.toString())));
-  // A time range in the initial URL limits what is fetched.
-  const [between, setBetween] = useState(choice.cut);
   const [areOptionsOpen, setOptionsOpen] = useState(false);
   const withEnded = ended === 'yes';
-  const span = isSpan(last) ? last : 'live';
   const sources = useMemo<Sources>(
     () => ({ services: parseList(services), stacks: parseList(stacks), nodes: parseList(nodes) }),
     [services, stacks, nodes],
@@ -62,14 +53,6 @@ function Explorer() {
     nodes: setNodes,
   };
   const { select, chosen: key } = useSelection({ chosen: sources, withEnded }, available);
-  const saveChoice = (next: LogSettings, time: TimeRange | undefined) => {
-    setChoice(next);
-    replaceQuery(toLogQuery({ ...next, cut: next.cut ?? time }));
-  };
-  const setRange = (time: TimeRange | undefined) => {
-    setBetween(time);
-    saveChoice({ ...choice, cut: undefined }, time);
-  };
   return (
     <>
       <div className="flex flex-wrap items-center gap-2 border-line px-4 sm:gap-x-4 sm:border-b sm:px-6 sm:pb-3">
@@ -89,15 +72,6 @@ function Explorer() {
             areOptionsOpen ? 'flex' : 'hidden',
           )}
         >
-          <TimePicker
-            span={span}
-            between={between}
-            onSpan={(next) => {
-              setLast(next);
-              setRange(undefined);
-            }}
-            onBetween={setRange}
-          />
           <Checkbox
             label={t('previous')}
             checked={withEnded}
@@ -123,14 +97,7 @@ function Explorer() {
               chosen={key}
               name="logs"
               areOptionsOpen={areOptionsOpen}
-              range={rangeOf(span, between)}
               isCurrentOnly={!withEnded}
-              first={
-                choice.cut !== undefined && choice.cut === between ? { ...choice, cut: undefined } : choice
-              }
-              onSettingsChange={(next) => {
-                saveChoice(next, between);
-              }}
             />
           </PageFill>
         </LazyBoundary>

@@ -19,7 +19,7 @@ export function PinnedLogs({ select, name, view }: PinnedLogsProps) {
   const { scope } = useProjectSelection();
   // The live store does not have the sources of another project.
   return view?.chosen === undefined || (view.project ?? scope) !== scope ? (
-    <LogViewer select={select} name={name} {...view} isPinned />
+    <LogViewer select={select} name={name} first={{}} {...view} isPinned />
   ) : (
     <SourceLogs select={select} name={name} view={view} chosen={view.chosen} />
   );
@@ -32,5 +32,5 @@ interface SourceLogsProps extends PinnedLogsProps {
 /** Follows sources that appear and disappear, like the logs page. */
 function SourceLogs({ select: first, name, view, chosen }: SourceLogsProps) {
   const { select = first } = useSelection(parseQuery(chosen), useAvailableSources(), first);
-  return <LogViewer select={select} name={name} {...view} isPinned />;
+  return <LogViewer select={select} name={name} first={{}} {...view} isPinned />;
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { LogsSelect } from '@skep/contract';
 
-import { isTruncated, isSpan, rangeOf, selectOf, type Sources } from './sources.ts';
+import { isTruncated, selectOf, type Sources } from './sources.ts';
 
 const available: Sources = { services: ['shop_web', 'clock'], stacks: ['shop'], nodes: ['worker-1'] };
 const none: Sources = { services: [], stacks: [], nodes: [] };
@@ -35,11 +35,4 @@ test('caps the names at the request limit and reports the truncation', () => {
   expect(isTruncated(all, { ...available, services: many })).toBe(true);
   expect(isTruncated(all, { ...available, services: many.slice(0, 100) })).toBe(false);
   expect(isTruncated({ ...none, services: many }, available)).toBe(false);
-});
-
-test('builds a range from the tail, a relative span or two timestamps', () => {
-  expect(rangeOf('live', undefined)).toEqual({ tail: 200 });
-  expect(rangeOf('1h', undefined)).toMatchObject({ lastMs: 3_600_000 });
-  expect(rangeOf('1h', { fromMs: 1, toMs: 2 })).toMatchObject({ sinceMs: 1, untilMs: 2 });
-  expect([isSpan('24h'), isSpan('toString')]).toEqual([true, false]);
 });

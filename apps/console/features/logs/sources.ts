@@ -1,8 +1,5 @@
 import type { LogsSelect } from '@skep/contract';
 
-import type { TimeRange } from '../../logs/histogram.ts';
-import type { LogRange } from '../../logs/messages.ts';
-
 export const KINDS = ['stacks', 'services', 'nodes'] as const;
 export type SourceKind = (typeof KINDS)[number];
 
@@ -60,31 +57,4 @@ export function selectOf(
   }
   // Services always include ended tasks. For nodes they are opt-in, because each task needs a separate stream.
   return select.nodes !== undefined && withPrevious ? { ...select, previous: true } : select;
-}
-
-const MINUTE_MS = 60_000;
-
-/** Relative time ranges. `live` starts with the last lines of each task. */
-export const SPANS = {
-  live: undefined,
-  '15m': 15 * MINUTE_MS,
-  '1h': 60 * MINUTE_MS,
-  '6h': 360 * MINUTE_MS,
-  '24h': 1_440 * MINUTE_MS,
-} as const;
-export type Span = keyof typeof SPANS;
-
-export function isSpan(text: string): text is Span {
-  return Object.hasOwn(SPANS, text);
-}
-
-const TAIL_LIVE = 200;
-const TAIL_SPAN = 20_000;
-
-export function rangeOf(span: Span, between: TimeRange | undefined): LogRange {
-  if (between !== undefined) {
-    return { tail: TAIL_SPAN, sinceMs: between.fromMs, untilMs: between.toMs };
-  }
-  const lastMs = SPANS[span];
-  return lastMs === undefined ? { tail: TAIL_LIVE } : { tail: TAIL_SPAN, lastMs };
 }

@@ -90,19 +90,6 @@ export class FakeHosts {
   }
 
   #serve(stream: FakeStream, nodeId: string, open: Exclude<Open, { kind: 'writeFile' }>): void {
-    if (open.kind === 'containerLogs') {
-      const atMs = this.#world.nowMs;
-      const lines = ['starting', 'WARN no configuration, using defaults', 'ready'].map((text, at) => ({
-        tsNs: `${String(atMs - 3_000 + at * 1_000)}000000`,
-        stream: 'stdout' as const,
-        text,
-      }));
-      stream.emit({ type: 'lines', taskId: '', nodeId, lines });
-      if (!open.follow) {
-        stream.end();
-      }
-      return;
-    }
     stream.emit({ type: 'output', channel: 'stdout', data: this.#read(nodeId, open) });
     stream.end();
   }

@@ -11,7 +11,7 @@ import { setSetupLink } from '@skep/orchestrator/control/cluster';
 import { TestApiServer } from '../../../manager/test/test-api-server.ts';
 import { FakeHistory } from './history.ts';
 import { FakeHosts } from './hosts.ts';
-import { LogStream, retainedLogStream } from './logs.ts';
+import { FakeLogs } from './logs.ts';
 import { PASSWORD } from './password.ts';
 import { FakeProxies } from './proxies.ts';
 import { SCENARIOS } from './scenarios.ts';
@@ -81,6 +81,7 @@ export class FakeManager {
   /** Set after the scenario has run. */
   upgrades: Upgrades | undefined;
   linesPerSecond = 4;
+  readonly logs: FakeLogs;
   readonly #edge: TestApiServer;
   readonly #connections: Connections;
   #timer: NodeJS.Timeout | undefined;
@@ -93,9 +94,13 @@ export class FakeManager {
     this.hosts = new FakeHosts(world);
     this.volumes = new Volumes(world);
     this.proxies = new FakeProxies(world);
+    this.logs = new FakeLogs(world, () => this.linesPerSecond);
     manager.streams = (request) => {
       if (request.kind === 'host') {
         const { nodeId, open } = request;
+        if (open.kind === 'searchLogs' || open.kind === 'containerLogs') {
+          return open.kind === 'searchLogs' ? this.logs.search(nodeId, open) : this.logs.open(open);
+        }
         return open.kind === 'containerExec' ? this.shells.open(open) : this.hosts.open({ nodeId, open });
       }
       if (request.kind === 'run') {
@@ -104,12 +109,7 @@ export class FakeManager {
       if (request.kind === 'stats' || request.kind === 'findRetainedLogs') {
         throw new Error(`unexpected stream of kind ${request.kind}`);
       }
-      if ('retained' in request) {
-        return retainedLogStream(request);
-      }
-      return request.kind === 'exec'
-        ? this.shells.open(request)
-        : new LogStream(world, request, () => this.linesPerSecond);
+      return request.kind === 'exec' ? this.shells.open(request) : this.logs.open(request);
     };
     const past = options.hasPast ? new FakeUsageHistory(world) : undefined;
     this.history.hourlyUsage = (query) => past?.hours(query) ?? [];

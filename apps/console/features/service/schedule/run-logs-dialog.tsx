@@ -5,6 +5,7 @@ import { useTranslations } from 'use-intl';
 import type { JobRun } from '@skep/model';
 
 import { LogViewer } from '../../../components/logs/log-viewer.tsx';
+import { routes } from '../../../navigation/routes.ts';
 import { Dialog } from '../../../ui/dialogs/dialog.tsx';
 
 interface RunLogsDialogProps {
@@ -33,6 +34,8 @@ export function RunLogsDialog({
         <LogViewer
           select={{ tasks: tasks.map(({ id }) => id), previous: true }}
           name={`${name}-${String(number)}`}
+          first={{}}
+          pageHref={routes.logs({ services: name })}
         />
       </div>
     </Dialog>

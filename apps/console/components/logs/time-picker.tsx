@@ -4,29 +4,36 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { TimeRange } from '../../logs/histogram.ts';
+import { SPANS, isSpan, type LogSettings, type Span } from '../../logs/settings.ts';
 import { usePreferences } from '../../ui/browser/preferences.ts';
 import { Select } from '../../ui/controls/field.tsx';
 import { fromWallTime, wallTime } from '../../ui/format/wall-time.ts';
-import { SPANS, isSpan, type Span } from './sources.ts';
 
 const BETWEEN = 'between';
+const YESTERDAY = 'yesterday';
 const HOUR_MS = 3_600_000;
 
 interface TimePickerProps {
-  readonly span: Span;
-  readonly between: TimeRange | undefined;
-  readonly onSpan: (span: Span) => void;
-  readonly onBetween: (between: TimeRange) => void;
+  readonly settings: LogSettings;
+  readonly onChange: (part: Partial<LogSettings>) => void;
 }
 
-export function TimePicker({ span, between, onSpan, onBetween }: TimePickerProps) {
+/** Returns the previous calendar day, which can have 23 or 25 hours. */
+function yesterday(isUtc: boolean): TimeRange {
+  const startOfDay = (ms: number) => fromWallTime(`${wallTime(ms, isUtc).slice(0, 10)}T00:00`, isUtc);
+  const toMs = startOfDay(Date.now());
+  return { fromMs: startOfDay(toMs - 1), toMs };
+}
+
+export function TimePicker({ settings: { span, range: between }, onChange }: TimePickerProps) {
+  const isUtc = usePreferences().time === 'utc';
   const t = useTranslations('logs');
   const [isReversed, setReversed] = useState(false);
   const choose = (range: TimeRange) => {
-    const isOrdered = range.fromMs < range.toMs;
+    const isOrdered = range.fromMs >= 0 && range.fromMs < range.toMs;
     setReversed(!isOrdered);
     if (isOrdered) {
-      onBetween(range);
+      onChange({ range });
     }
   };
   return (
@@ -37,19 +44,22 @@ export function TimePicker({ span, between, onSpan, onBetween }: TimePickerProps
         onChange={({ target: { value } }) => {
           setReversed(false);
           if (isSpan(value)) {
-            onSpan(value);
+            onChange({ span: value, range: undefined });
           } else {
             const nowMs = Date.now();
-            onBetween({ fromMs: nowMs - HOUR_MS, toMs: nowMs });
+            onChange({
+              range: value === YESTERDAY ? yesterday(isUtc) : { fromMs: nowMs - HOUR_MS, toMs: nowMs },
+            });
           }
         }}
-        className="w-auto!"
+        className="h-7! w-auto!"
       >
         {(Object.keys(SPANS) as Span[]).map((each) => (
           <option key={each} value={each}>
             {t(`last.${each}`)}
           </option>
         ))}
+        <option value={YESTERDAY}>{t('yesterday')}</option>
         <option value={BETWEEN}>{t('customRange')}</option>
       </Select>
       {between === undefined ? null : (
@@ -110,7 +120,7 @@ function DateTimeInput({ label, atMs, onChange }: DateTimeInputProps) {
             currentTarget.blur();
           }
         }}
-        className="h-8 rounded-sm border border-control/70 bg-bg px-2 text-sm text-text figures"
+        className="h-7 rounded-sm border border-control/70 bg-bg px-2 text-sm text-text figures"
       />
     </label>
   );
