@@ -21,7 +21,7 @@ import {
   type NetworkSpec,
 } from '@skep/model';
 import { describeRange, type HostRange } from '@skep/model/host-ranges';
-import type { ReadTx } from '@skep/store';
+import { projectOf, type ReadTx } from '@skep/store';
 
 import { freeSubnet } from './free-subnet.ts';
 import { hostRanges, localSubnets } from './host-ranges.ts';
@@ -40,14 +40,25 @@ export function isOverlay(spec: NetworkSpec): boolean {
 
 /** Returns the configured or allocated subnets of all other networks. */
 function usedSubnets(tx: ReadTx, exceptId?: string): IpPrefix[] {
-  const used: IpPrefix[] = [];
-  for (const network of tx.list('network')) {
-    if (network.id !== exceptId) {
-      const texts = network.ipam ?? (network.spec.ipam?.configs ?? []).filter(hasSubnet);
-      texts.forEach(({ subnet }) => used.push(requirePrefix(subnet)));
-    }
+  return tx.list('network').flatMap((network) => (network.id === exceptId ? [] : subnetsOf(network)));
+}
+
+function subnetsOf({ ipam, spec }: Network): IpPrefix[] {
+  return (ipam ?? (spec.ipam?.configs ?? []).filter(hasSubnet)).map(({ subnet }) => requirePrefix(subnet));
+}
+
+/** Names the owner of an overlapping subnet. The networks of other projects are not visible to the caller. */
+function describeOwner(tx: ReadTx, { id, spec }: Pick<Network, 'id' | 'spec'>, subnet: IpPrefix): string {
+  const text = formatPrefix(subnet);
+  const owner = tx
+    .list('network')
+    .find((other) => other.id !== id && subnetsOf(other).some((each) => formatPrefix(each) === text));
+  if (owner === undefined) {
+    return `${text} of the same network`;
   }
-  return used;
+  return owner.spec.ingress === true || projectOf(tx, owner.spec.name) === projectOf(tx, spec.name)
+    ? `${text} of network ${owner.spec.name}`
+    : 'a network of another project';
 }
 
 function hasSubnet(config: IpamConfig): config is IpamConfig & { subnet: string } {
@@ -66,7 +77,7 @@ export function chooseSubnets(
 ): Result<NetworkIpam> {
   const used = usedSubnets(tx, network.id);
   const configs = (network.spec.ipam?.configs ?? []).filter(hasSubnet);
-  const requested = checkRequested(configs, used, hosts);
+  const requested = checkRequested(configs, used, hosts, (subnet) => describeOwner(tx, network, subnet));
   if (!requested.ok) {
     return requested;
   }
@@ -90,12 +101,16 @@ function checkRequested(
   configs: readonly (IpamConfig & { subnet: string })[],
   used: IpPrefix[],
   hosts: readonly HostRange[],
+  ownerOf: (subnet: IpPrefix) => string,
 ): Result<NetworkIpam> {
   const ipam: NetworkIpam = [];
   for (const config of configs) {
     const subnet = requirePrefix(config.subnet);
-    if (used.some((other) => overlapsPrefix(other, subnet))) {
-      return fail('failed_precondition', 'Pool overlaps with other one on this address space', {
+    const taken = used.find((other) => overlapsPrefix(other, subnet));
+    if (taken !== undefined) {
+      // Docker clients match the first part.
+      const message = `Pool overlaps with other one on this address space: ${config.subnet} overlaps ${ownerOf(taken)}; choose another subnet`;
+      return fail('failed_precondition', message, {
         details: { subnet: config.subnet },
       });
     }

@@ -356,7 +356,7 @@ describe('networks', () => {
     [
       'an overlapping subnet',
       { name: 'n', ipam: { configs: [{ subnet: '10.0.0.0/16' }] } },
-      'failed_precondition: Pool overlaps with other one on this address space',
+      'failed_precondition: Pool overlaps with other one on this address space: 10.0.0.0/16 overlaps 10.0.0.0/24 of network ingress; choose another subnet',
     ],
   ])('rejects %s', (_name, spec, refusal) => {
     const store = new TestStore();

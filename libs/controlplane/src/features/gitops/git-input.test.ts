@@ -8,7 +8,7 @@ import { parseGitAddress } from './git-address.ts';
 import { readCredentials } from './git-credentials.ts';
 import { checkPath, checkRef, findRef } from './git-names.ts';
 import { parseBatch } from './git/cat-file.ts';
-import { gitErrorMessage } from './git/git-errors.ts';
+import { gitErrorField, gitErrorMessage } from './git/git-errors.ts';
 import { INITIAL_POLL_STATE, nextPollMs } from './poll-schedule.ts';
 
 const messageOf = (result: { ok: boolean; error?: Error }) =>
@@ -215,6 +215,19 @@ test.each([
 ])('turns %s into a message with a remedy', (stderr, secret, expected) => {
   const address = { protocol: 'https', host: 'git.example' } as const;
   expect(gitErrorMessage(stderr, { address, secret, hostname: 'm1' })).toMatch(expected);
+});
+
+test.each([
+  ['fatal: Authentication failed', 'repo', 'secret'],
+  ['git@git.example: Permission denied (publickey).', 'repo', 'secret'],
+  ['fatal: could not read Username', undefined, 'address'],
+  ["fatal: repository 'https://git.example/shpo' not found", 'repo', 'address'],
+  ['Could not resolve host: git.exmaple', undefined, 'address'],
+  ['fatal: remote error: upload-pack: not our ref', undefined, 'ref'],
+  ['error: No space left on device', undefined, undefined],
+])('attributes %s to a field', (stderr, secret, field) => {
+  const address = { protocol: 'https', host: 'git.example' } as const;
+  expect(gitErrorField(stderr, { address, secret, hostname: 'm1' })).toBe(field);
 });
 
 test.each([

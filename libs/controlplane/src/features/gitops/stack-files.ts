@@ -123,7 +123,7 @@ async function findTexts(
       const message =
         path === ''
           ? `the repository has no ${COMPOSE_FILE_NAMES[0] ?? ''} or docker-compose.yml at its root; specify the path of the Compose file`
-          : `the repository has no Compose file ${path}`;
+          : `the repository has no Compose file ${path}; check the branch, and specify the path from the root of the repository`;
       const fields = [{ path: 'paths', code: 'not_found', message: 'does not exist' }];
       throw new SwarmError('not_found', message, { fields });
     }

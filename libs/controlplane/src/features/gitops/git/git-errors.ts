@@ -40,6 +40,14 @@ const unreachable: MessageBuilder = ({ address: { host }, hostname }) =>
 export const connectionErrorMessage = (step: 'resolve' | 'connect', context: GitErrorContext): string =>
   (step === 'resolve' ? unknownHost : unreachable)(context);
 
+const REJECTED = /could not read (?:Username|Password)|Authentication failed|Access denied|error: 40[13]/i;
+const KEY_REJECTED = /Permission denied \(/;
+const UNKNOWN_HOST = /Could not resolve host/i;
+const UNREACHABLE =
+  /Failed to connect|Could(?:n't| not) connect|Connection (?:refused|timed out|reset)|No route to host|Network is unreachable|Operation too slow|Empty reply|\b(?:GnuTLS|OpenSSL|TLS|SSL)\b|gnutls_|SSL_/i;
+const NOT_FOUND = /not found|does not appear to be a git repository|does not exist|error: 404/i;
+const UNKNOWN_COMMIT = /not our ref|unadvertised object|no such remote ref/i;
+
 /** The first match wins. git runs in the C locale. */
 const MESSAGES: readonly (readonly [RegExp, MessageBuilder])[] = [
   [
@@ -55,28 +63,22 @@ const MESSAGES: readonly (readonly [RegExp, MessageBuilder])[] = [
     ({ address: { host }, hostKeyRemedy = STACK_HOST_KEY_REMEDY }) =>
       `the SSH host key of ${host} has changed, which may indicate a man-in-the-middle attack; if the server's administrator confirms the new key, ${hostKeyRemedy}`,
   ],
-  [
-    /could not read (?:Username|Password)|Authentication failed|Access denied|error: 40[13]/i,
-    (context) => unauthorized(context) + userHint(context),
-  ],
-  [/Permission denied \(/, unauthorized],
-  [/Could not resolve host/i, unknownHost],
+  [REJECTED, (context) => unauthorized(context) + userHint(context)],
+  [KEY_REJECTED, unauthorized],
+  [UNKNOWN_HOST, unknownHost],
   [
     /(?:certificate|server) verification failed|SSL certificate (?:problem|OpenSSL verify)|certificate verify failed|certificate subject name|Problem with the SSL CA cert/i,
     ({ address: { host }, hostname }) =>
       `manager ${hostname} does not trust the certificate of ${host}: add its CA to the system trust store on each manager (update-ca-certificates)`,
   ],
+  [UNREACHABLE, unreachable],
   [
-    /Failed to connect|Could(?:n't| not) connect|Connection (?:refused|timed out|reset)|No route to host|Network is unreachable|Operation too slow|Empty reply|\b(?:GnuTLS|OpenSSL|TLS|SSL)\b|gnutls_|SSL_/i,
-    unreachable,
-  ],
-  [
-    /not found|does not appear to be a git repository|does not exist|error: 404/i,
+    NOT_FOUND,
     (context) =>
       `repository not found on ${context.address.host}${context.secret === undefined ? `, or it requires authentication: ${SECRET_HINT}` : `, or secret ${context.secret} has no access to it${userHint(context)}`}`,
   ],
   [
-    /not our ref|unadvertised object|no such remote ref/i,
+    UNKNOWN_COMMIT,
     ({ address: { host } }) =>
       `${host} does not allow fetching this commit by its hash: use a branch or a tag`,
   ],
@@ -87,10 +89,30 @@ const MESSAGES: readonly (readonly [RegExp, MessageBuilder])[] = [
   ],
 ];
 
+/** Returns the field of the request that the user must correct after a failure of git, if there is one. */
+export function gitErrorField(
+  stderr: string,
+  { secret }: GitErrorContext,
+): 'address' | 'ref' | 'secret' | undefined {
+  const reason = withoutUrls(stderr);
+  if (REJECTED.test(reason) || KEY_REJECTED.test(reason)) {
+    // Servers also respond like this to an anonymous request for a repository that does not exist.
+    return secret === undefined ? 'address' : 'secret';
+  }
+  if (UNKNOWN_COMMIT.test(reason)) {
+    return 'ref';
+  }
+  return [UNKNOWN_HOST, UNREACHABLE, NOT_FOUND].some((pattern) => pattern.test(reason))
+    ? 'address'
+    : undefined;
+}
+
+/** git quotes the URL, which must not match a pattern. */
+const withoutUrls = (stderr: string): string => stderr.replaceAll(/'\w+:\/\/[^']*'/g, "''");
+
 /** Turns git's stderr into a message with a remedy. It never contains credentials. */
 export function gitErrorMessage(stderr: string, context: GitErrorContext): string {
-  // git quotes the URL, which must not match a pattern.
-  const reason = stderr.replaceAll(/'\w+:\/\/[^']*'/g, "''");
+  const reason = withoutUrls(stderr);
   const match = MESSAGES.find(([pattern]) => pattern.test(reason));
   if (match !== undefined) {
     return match[1](context);

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { SwarmError, formatBytes, isSwarmError } from '@skep/kernel';
+import { SwarmError, closest, didYouMean, formatBytes, isSwarmError } from '@skep/kernel';
 import type { GitCommit } from '@skep/model';
 
 import type { GitAddress } from '../git-address.ts';
@@ -17,7 +17,12 @@ import {
   repositoryFiles,
   type GitRoute,
 } from './git-config.ts';
-import { connectionErrorMessage, gitErrorMessage, type GitErrorContext } from './git-errors.ts';
+import {
+  connectionErrorMessage,
+  gitErrorField,
+  gitErrorMessage,
+  type GitErrorContext,
+} from './git-errors.ts';
 import { FILE_BYTES_MAX, runGit, type GitCall, type GitResult } from './git-process.ts';
 import { GitProxy, checkedAddresses, type AddressCheck } from './git-proxy.ts';
 
@@ -32,6 +37,7 @@ const FETCH_MISSING = ['-c', 'fetch.negotiationAlgorithm=noop', ...FETCH, '--no-
 
 /** The most files listed for a directory. It exceeds the number that a stack may mount. */
 const LISTED_MAX = 200;
+const SUGGESTED_MAX = 5;
 
 interface TreeFile {
   readonly mode: string;
@@ -153,11 +159,28 @@ export class GitRepository {
         'not_found',
         ref === undefined
           ? `the repository at ${host} has no commits yet; push one`
-          : `the repository at ${host} has no branch or tag ${ref} (for a commit, use the full hash)`,
+          : `the repository at ${host} has no branch or tag ${ref}${await this.#refHint(ref)}`,
         { fields: [{ path: 'ref', code: 'not_found', message: 'does not exist' }] },
       );
     }
     return found;
+  }
+
+  /** Suggests the closest branches and tags, or else lists a few. */
+  async #refHint(ref: string): Promise<string> {
+    // A list that fails or is too long must not hide the missing ref.
+    const listed = await this.#call(['ls-remote', '--quiet', '--refs', '--heads', '--tags', 'origin']).catch(
+      () => undefined,
+    );
+    const lines = listed?.output.toString('utf8').matchAll(/\trefs\/(?:heads|tags)\/(.+)$/gm) ?? [];
+    const names = [...new Set([...lines].map(([, name = '']) => name))].slice(0, LISTED_MAX);
+    const suggestion = didYouMean(closest(ref, names).slice(0, SUGGESTED_MAX));
+    if (suggestion !== undefined) {
+      return `; ${suggestion}`;
+    }
+    const others =
+      names.slice(0, SUGGESTED_MAX).join(', ') + (names.length > SUGGESTED_MAX ? ' and more' : '');
+    return ` (for a commit, use the full hash)${names.length === 0 ? '' : `; it has ${others}`}`;
   }
 
   /** Returns the commit of each branch. */
@@ -343,7 +366,7 @@ export class GitRepository {
         failure === undefined
           ? gitErrorMessage(result.stderr, errorContext)
           : connectionErrorMessage(failure, errorContext);
-      throw new SwarmError('failed_precondition', message);
+      throw gitError(message, failure === undefined ? gitErrorField(result.stderr, errorContext) : 'address');
     }
     return result;
   }
@@ -352,6 +375,11 @@ export class GitRepository {
     const { signal } = this.#context;
     return runGit({ args, env: this.#env, outputBytesMax: OUTPUT_BYTES_MAX, signal, ...options });
   }
+}
+
+function gitError(message: string, path: string | undefined): SwarmError {
+  const fields = path === undefined ? [] : [{ path, code: 'invalid', message }];
+  return new SwarmError('failed_precondition', message, { fields });
 }
 
 function batchInput(commit: string, paths: readonly string[]): string {
@@ -376,10 +404,7 @@ async function sshRoute(source: GitSource, context: GitContext): Promise<GitRout
     /^([\w.-]+|\[[\da-f:.]+\])(?::(\d+))?$/.exec(source.address.host.toLowerCase()) ?? [];
   const [address] = name === undefined ? [] : await checkedAddresses(name, source.checkAddress);
   if (name === undefined || address === undefined) {
-    throw new SwarmError(
-      'failed_precondition',
-      connectionErrorMessage('resolve', errorContextOf(source, context)),
-    );
+    throw gitError(connectionErrorMessage('resolve', errorContextOf(source, context)), 'address');
   }
   const bare = name.replace(/^\[|\]$/g, '');
   return { ssh: { address, keyName: port === '22' ? bare : `[${bare}]:${port}` } };
