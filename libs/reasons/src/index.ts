@@ -25,7 +25,13 @@ export {
   taskProblem,
 } from './problems.ts';
 export { holdReason, isHeldNode, livenessReason } from './failover.ts';
-export { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
+export {
+  departureObstacle,
+  faultTolerance,
+  faultToleranceWith,
+  faultToleranceWithout,
+  voterRemovalObstacle,
+} from './managers.ts';
 export { frozenNode, observedReachability, quorumLossReason, type QuorumLoss } from './quorum.ts';
 export { evidenceOf, exitMeaning, explainReason, type Reason, type Reader, type Why } from './explain.ts';
 export { isWaitingForLostVolume, summarise, type ServiceSummary } from './service-state.ts';

@@ -28,3 +28,31 @@ export function faultToleranceWith(nodes: readonly NodeFacts[], node?: NodeFacts
 export function faultToleranceWithout(nodes: readonly NodeFacts[], node: NodeFacts): Tolerance {
   return faultTolerance(nodes.filter(({ id }) => id !== node.id));
 }
+
+/** Returns why a voter cannot leave the Raft group now. The leader enforces this rule, and the console predicts it. */
+export function voterRemovalObstacle(
+  remaining: readonly { readonly isReachable: boolean }[],
+): 'lastManager' | 'quorum' | undefined {
+  if (remaining.length === 0) {
+    return 'lastManager';
+  }
+  const reachable = remaining.filter(({ isReachable }) => isReachable).length;
+  return reachable > remaining.length / 2 ? undefined : 'quorum';
+}
+
+/** Returns why the leader would refuse to demote a node, or to remove it by force. */
+export function departureObstacle(
+  verb: 'demote' | 'remove',
+  node: NodeFacts,
+  nodes: readonly NodeFacts[],
+): 'lastManager' | 'quorum' | 'leader' | undefined {
+  if (node.manager === undefined) {
+    return undefined;
+  }
+  const remaining = nodes.flatMap(({ id, manager }) =>
+    id === node.id || manager === undefined ? [] : [{ isReachable: manager.reachability === 'reachable' }],
+  );
+  return (
+    voterRemovalObstacle(remaining) ?? (verb === 'remove' && node.manager.isLeader ? 'leader' : undefined)
+  );
+}

@@ -1,6 +1,7 @@
 import { processTimers, sleep } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, every, type Timers } from '@skep/kernel';
 import type { ManagerStatus, Node } from '@skep/model';
+import { voterRemovalObstacle } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 import type { Logger } from 'pino';
 
@@ -28,14 +29,16 @@ export interface Announcement {
 const RESYNC_MS = 1_000;
 const HANDOVER_DELAY_MS = 500;
 
-/**
- * Whether the remaining voters have a quorum without the given member. A member of unknown reachability counts as
- * unreachable unless it is the leader.
- */
-export function keepsQuorumWithout(members: readonly RaftMemberStatus[], nodeId: string): boolean {
-  const remaining = members.filter((member) => member.role === 'voter' && member.nodeId !== nodeId);
-  const reachable = remaining.filter((member) => member.isLeader || member.isReachable === true);
-  return remaining.length > 0 && reachable.length > remaining.length / 2;
+/** A member of unknown reachability counts as unreachable unless it is the leader. */
+function obstacleOf(
+  members: readonly RaftMemberStatus[],
+  nodeId: string,
+): 'lastManager' | 'quorum' | undefined {
+  return voterRemovalObstacle(
+    members
+      .filter((member) => member.role === 'voter' && member.nodeId !== nodeId)
+      .map((member) => ({ isReachable: member.isLeader || member.isReachable === true })),
+  );
 }
 
 /** @throws SwarmError `failed_precondition`, with Docker Swarm's message, if the manager cannot be removed now. */
@@ -44,10 +47,11 @@ export function assertRemovable(members: readonly RaftMemberStatus[], nodeId: st
   if (member?.role !== 'voter') {
     return;
   }
-  if (members.filter(({ role }) => role === 'voter').length === 1) {
+  const obstacle = obstacleOf(members, nodeId);
+  if (obstacle === 'lastManager') {
     throw new SwarmError('failed_precondition', 'attempting to demote the last manager of the swarm');
   }
-  if (!keepsQuorumWithout(members, nodeId)) {
+  if (obstacle === 'quorum') {
     throw new SwarmError(
       'failed_precondition',
       "can't remove member from the raft: this would result in a loss of quorum",
