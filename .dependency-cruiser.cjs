@@ -417,7 +417,7 @@ module.exports = {
           ...Object.values(require('./libs/model/package.json').exports).map(
             (path) => `^libs/model/${path.slice(2)}$`,
           ),
-          '^libs/reasons/src/(actions|en|fr|languages)\\.ts$',
+          '^libs/reasons/src/(actions|en|fr|languages|remedies)\\.ts$',
         ],
       },
     },

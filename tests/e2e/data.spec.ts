@@ -25,6 +25,11 @@ const openCopy = (name: string, node: string) =>
 const dialog = () => page.getByRole('dialog');
 const click = (name: string, scope: Page | Locator = page) =>
   scope.getByRole('button', { name, exact: true }).first().click();
+/** Selects an entry in the menu of a volume's page. */
+async function choose(name: string): Promise<void> {
+  await click('Actions');
+  await page.getByRole('menuitem', { name, exact: true }).click();
+}
 const see = (text: string | RegExp) => expect(page.getByText(text).first()).toBeVisible();
 
 async function confirm(button: string, typedName?: string): Promise<void> {
@@ -154,7 +159,7 @@ test('backs up a data directory, and restores it with the other volume of its ta
   await see('Backup completed and verified');
   await see(/\(generation \d+\)/);
   await write('mistake');
-  await click('Restore from backup');
+  await choose('Restore from backup');
   await dialog().getByLabel('Replace existing data').check();
   await dialog()
     .getByLabel(/to confirm$/)
@@ -216,7 +221,7 @@ test('moves a data directory with its volume, and removes the stale volume', asy
   await openCopy('notes_db', 'h2');
   await see('Stale copies are not backed up.');
   await inspect('stale-copy');
-  await click('Remove');
+  await choose('Remove');
   await confirm('Remove', 'notes_db');
 });
 
@@ -230,6 +235,7 @@ test('recovers a lost node from a backup that predates the move, over a stale co
   await see('Will be restored on h2');
   await inspect('recovery');
   await click('Restore 2 volumes');
+  await click('Restore from backup', dialog());
   await see('No volumes are unavailable.');
   await expectData('three');
 });
@@ -246,7 +252,7 @@ test('explains missing data, and starts empty on request', async () => {
   await openCopy(uploads, 'h2');
   await expect(page.locator('div[data-finding^="sched.volume"]')).toContainText('h2');
   await inspect('missing-data');
-  await click('Start empty');
+  await choose('Start empty');
   await confirm('Start empty', uploads);
   await expect.poll(() => write('four').catch(String)).toBe('four');
 });

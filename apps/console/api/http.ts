@@ -10,6 +10,8 @@ export interface Problem {
   readonly code: string;
   readonly detail?: string;
   readonly hint?: string;
+  /** The request path. */
+  readonly instance?: string;
   readonly requestId?: string;
   readonly errors?: readonly FieldProblem[];
   readonly rev?: number;
@@ -20,10 +22,13 @@ export interface Problem {
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly problem: Problem;
+  /** The body of the request. A form finds the field of an error by the value that it sent. */
+  readonly sent: unknown;
 
-  constructor(problem: Problem) {
+  constructor(problem: Problem, sent?: unknown) {
     super(problem.detail ?? problem.title);
     this.problem = problem;
+    this.sent = sent;
   }
 }
 
@@ -141,7 +146,7 @@ export async function openResponse(method: Method, path: string, options: Reques
     response = await send(method, path, pinned);
   }
   if (!response.ok) {
-    throw new ApiError(await toProblem(response));
+    throw new ApiError(await toProblem(response), options.body);
   }
   return response;
 }

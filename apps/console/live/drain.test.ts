@@ -47,25 +47,16 @@ const forecast = (isFailoverEnabled: boolean) =>
 test('tasks move, tasks of global services stop, and tasks with data on the node wait', () => {
   expect(forecast(false)).toEqual({
     moving: 1,
-    waiting: 1,
-    stopping: 1,
+    stopping: 2,
     targets: 1,
     services: [
-      {
-        name: 'db',
-        tasks: 1,
-        isGlobal: false,
-        isDown: true,
-        constraints: ['node.labels.disk==ssd'],
-        volumes: ['data'],
-        bound: 1,
-      },
-      { name: 'agent', tasks: 1, isGlobal: true, isDown: false, constraints: [], volumes: [], bound: 0 },
-      { name: 'web', tasks: 1, isGlobal: false, isDown: false, constraints: [], volumes: [], bound: 0 },
+      { name: 'db', outcomes: ['waits'], constraints: ['node.labels.disk==ssd'], volumes: ['data'] },
+      { name: 'agent', outcomes: ['stops'], constraints: [], volumes: [] },
+      { name: 'web', outcomes: ['moves'], constraints: [], volumes: [] },
     ],
   });
 });
 
 test('with volume failover, tasks with data on the node move too', () => {
-  expect(forecast(true)).toMatchObject({ moving: 2, waiting: 0 });
+  expect(forecast(true)).toMatchObject({ moving: 2, stopping: 1 });
 });

@@ -3,32 +3,32 @@ import { isEnded, isPromotable } from '@skep/reasons';
 
 import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
 
+/**
+ * What happens to a task. That of a global service `stops`. One with data on the node `waits`, or `startsEmpty` with
+ * volume failover. Any other `moves`, with the service `down` if all of its replicas are here.
+ */
+type DrainOutcome = 'waits' | 'startsEmpty' | 'down' | 'stops' | 'moves';
+
 /** The impact of a drain on one service with tasks on the node. */
 export interface DrainedService {
   readonly name: string;
-  readonly tasks: number;
-  /** The tasks of a global service stop and are not rescheduled. */
-  readonly isGlobal: boolean;
-  /** All desired replicas are on this node, so the service is down until one runs elsewhere. */
-  readonly isDown: boolean;
+  /** One entry per task. All counts derive from these, so that they agree. */
+  readonly outcomes: readonly DrainOutcome[];
   readonly constraints: readonly string[];
   /** The volumes and data directories on this node that the service is bound to. */
   readonly volumes: readonly string[];
-  /** How many of the tasks have their data here. They wait, or start without it if volume failover is enabled. */
-  readonly bound: number;
 }
 
 export interface DrainImpact {
   readonly services: readonly DrainedService[];
-  /** Tasks that must be rescheduled. */
   readonly moving: number;
-  /** Tasks of global services, which stop. */
   readonly stopping: number;
-  /** Tasks that wait for this node, because their data is on it. */
-  readonly waiting: number;
   /** Nodes that can accept new tasks. */
   readonly targets: number;
 }
+
+/** The most severe first. */
+export const DRAIN_OUTCOMES: readonly DrainOutcome[] = ['waits', 'startsEmpty', 'down', 'stops', 'moves'];
 
 /** Predicts the impact of draining `node`. */
 export function drainImpact(
@@ -49,45 +49,31 @@ export function drainImpact(
   const copies = cluster.placements.filter(
     ({ nodeId, standbys = [] }) => nodeId === node.id && !standbys.some(isPromotable),
   );
-  const services = cluster.services.flatMap((service): DrainedService[] => {
-    const tasks = counts.get(service.id);
-    return tasks === undefined ? [] : [serviceImpact(service, tasks, copies)];
+  const targets = cluster.nodes.filter(
+    (each) => each.id !== node.id && each.status.state === 'ready' && each.spec.availability === 'active',
+  ).length;
+  const services = cluster.services.flatMap(({ id, spec: { mode, task, name } }): DrainedService[] => {
+    const tasks = counts.get(id) ?? [];
+    const slotsOf = ({ users }: VolumePlacementView) =>
+      users.filter((user) => user.service === name).map(({ slot }) => slot);
+    const bound = new Set(copies.flatMap(slotsOf));
+    const isGlobal = mode.type === 'global' || mode.type === 'global-job';
+    const move = mode.type === 'replicated' && tasks.length >= mode.replicas ? 'down' : 'moves';
+    const outcomeOf = ({ slot }: TaskRow): DrainOutcome => {
+      const isStuck = targets === 0 || (bound.has(slot) && !cluster.isFailoverEnabled);
+      return isGlobal ? 'stops' : isStuck ? 'waits' : bound.has(slot) ? 'startsEmpty' : move;
+    };
+    const constraints = isGlobal ? [] : (task.placement?.constraints ?? []);
+    const volumes = copies.filter((copy) => slotsOf(copy).length > 0).map((copy) => copy.name);
+    return tasks.length === 0 ? [] : [{ name, outcomes: tasks.map(outcomeOf), constraints, volumes }];
   });
-  const stopping = services.reduce((sum, each) => sum + (each.isGlobal ? each.tasks : 0), 0);
-  const waiting = cluster.isFailoverEnabled ? 0 : services.reduce((sum, each) => sum + each.bound, 0);
+  const all = services.flatMap(({ outcomes }) => outcomes);
+  const stopping = all.filter((outcome) => outcome === 'stops' || outcome === 'waits').length;
+  const rank = ({ outcomes }: DrainedService) => DRAIN_OUTCOMES.findIndex((each) => outcomes.includes(each));
   return {
-    services: services.toSorted(
-      (a, b) =>
-        Math.sign(b.bound) - Math.sign(a.bound) ||
-        Number(b.isDown) - Number(a.isDown) ||
-        (a.name < b.name ? -1 : 1),
-    ),
-    moving: services.reduce((sum, each) => sum + each.tasks, 0) - stopping - waiting,
+    services: services.toSorted((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1)),
+    moving: all.length - stopping,
     stopping,
-    waiting,
-    targets: cluster.nodes.filter(
-      (each) => each.id !== node.id && each.status.state === 'ready' && each.spec.availability === 'active',
-    ).length,
-  };
-}
-
-function serviceImpact(
-  service: ServiceRow,
-  tasks: readonly TaskRow[],
-  copies: readonly VolumePlacementView[],
-): DrainedService {
-  const { mode, task, name } = service.spec;
-  const isGlobal = mode.type === 'global' || mode.type === 'global-job';
-  const slotsOf = ({ users }: VolumePlacementView) =>
-    users.filter((user) => user.service === name).map(({ slot }) => slot);
-  const slots = new Set(copies.flatMap(slotsOf));
-  return {
-    name,
-    tasks: tasks.length,
-    isGlobal,
-    isDown: mode.type === 'replicated' && tasks.length >= mode.replicas,
-    constraints: task.placement?.constraints ?? [],
-    volumes: copies.filter((copy) => slotsOf(copy).length > 0).map((copy) => copy.name),
-    bound: isGlobal ? 0 : tasks.filter(({ slot }) => slots.has(slot)).length,
+    targets,
   };
 }

@@ -72,11 +72,32 @@ test('separates failures before and after a service update', () => {
   const changed = (minute: number) => event(minute, 'ann changed web', service('web'));
   expect(summarize([failed(5), failed(4), changed(3), failed(2), changed(1), failed(0)])).toEqual([
     'web.1: exit code 1 ×2',
-    'ann changed web ×2',
+    'ann changed web ×1',
     'web.1: exit code 1 ×1',
+    'ann changed web ×1',
     'web.1: exit code 1 ×1',
   ]);
   expect(summarize([failed(5), event(4, 'ann changed api', service('api')), failed(3)])).toHaveLength(2);
+});
+
+test.each<Partial<EventRow>>([
+  ...[
+    'service.updated',
+    'stack.deployed',
+    'stack.gitFailed',
+    'deployment.failed',
+    'rollout.paused',
+    'node.drain',
+    'node.failover',
+    'task.moved',
+    'volume.restored',
+    'action.of-a-later-version',
+  ].map((action) => ({ action })),
+  { action: 'node.down', attributes: { by: 'user:ann' } },
+])('never merges %j', (more) => {
+  const of = { ...service('web'), ...more };
+  const groups = groupEvents([event(2, 'web changed', of), event(1, 'web changed', of)]);
+  expect(new Set(groups.map(({ key }) => key)).size).toBe(2);
 });
 
 test('starts a new group with a new key after a long gap', () => {

@@ -14,6 +14,13 @@ export interface EventGroup {
 /** After a longer gap, a repeated event starts a new group. */
 const GAP_MAX_MS = 15 * 60_000;
 
+/**
+ * The events that the cluster repeats by itself. All others have their own line, so that a change by a user, token,
+ * webhook or Git sync is never hidden, even if its action is newer than this list.
+ */
+const REPEATING =
+  /^(?:task\.(?!move)|node\.(?:down|ready|disconnected|condition)|manager\.(?:un)?reachable|leader\.|certificate\..*failed|notification\.failed|volume\.warning|service\.(?:autoscaled|watchFailed))/;
+
 /** Matches IDs, digests, dates, times and durations, which differ between repeats of an event. */
 const VARYING =
   /\b(?:[0-9a-z]{25}|[0-9a-f]{12,64}|\d{4}-\d\d-\d\d(?:T[\d:.]+Z?)?|\d{1,2}:\d\d(?::\d\d)?(?:\.\d+)?|(?:\d+(?:\.\d+)?\s?(?:ms|s|min|m|h|d)\s?)+)\b/g;
@@ -43,7 +50,8 @@ export function groupEvents(events: readonly EventRow[]): EventGroup[] {
       open.delete(taskSubject(name));
     }
     const subject = kind === 'task' ? taskSubject(name) : `${kind} ${id ?? name}`;
-    const signature = `${event.action} ${withoutSlot(event).replace(VARYING, '…')}`;
+    const isRepeating = REPEATING.test(event.action) && event.attributes?.['by'] === undefined;
+    const signature = isRepeating ? `${event.action} ${withoutSlot(event).replace(VARYING, '…')}` : event.id;
     const group = open.get(subject)?.get(signature);
     if (group !== undefined && (group.events.at(-1)?.atMs ?? 0) - event.atMs <= GAP_MAX_MS) {
       group.events.push(event);

@@ -51,7 +51,7 @@ interface TerminalViewProps {
   readonly ref: Ref<TerminalHandle>;
   readonly onData: (text: string) => void;
   readonly onResize: (cols: number, rows: number) => void;
-  /** Called on Ctrl+Shift+Escape, to move the focus out of the terminal. */
+  /** Called on Ctrl+Shift+Enter, to move the focus out. No OS reserves that key, and programs see it as Enter. */
   readonly onLeave: () => void;
   /** Called for a multi-line paste without bracketed paste mode, where each line would run immediately. */
   readonly onPasteLines: (text: string) => void;
@@ -99,7 +99,10 @@ export function TerminalView({ label, ref, ...handlers }: TerminalViewProps) {
       latest.current.onResize(cols, rows);
     });
     view.attachCustomKeyEventHandler((event) => {
-      if (event.key === 'Escape' && event.ctrlKey && event.shiftKey) {
+      if (event.key === 'Enter' && event.ctrlKey && event.shiftKey) {
+        // Enter must not press the button that gets the focus.
+        event.preventDefault();
+        event.stopPropagation();
         latest.current.onLeave();
         return false;
       }

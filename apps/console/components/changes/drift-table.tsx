@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import type { FieldChange } from '@skep/contract';
 
-import { changeTexts, FieldName } from './change-line.tsx';
+import { useChangeText } from './use-change-text.ts';
 
 interface DriftTableProps {
   /** In each change, `before` is the running value and `after` the value in the Compose file. */
@@ -20,9 +20,10 @@ const VALUE_CELL = `${CELL} max-sm:pt-0 max-sm:before:block max-sm:before:text-m
 /** Compares the current values with those in the Compose file. Drift is not a pending change, so nothing is struck out. */
 export function DriftTable({ objects, isKept = false }: DriftTableProps) {
   const t = useTranslations('plan');
+  const changeText = useChangeText();
   const running = isKept ? 'runningKept' : 'running';
   const rows = objects.flatMap(({ name, changes }) =>
-    changes.map((change) => ({ name, path: change.path, ...changeTexts(change) })),
+    changes.map((change) => ({ name, path: change.path, ...changeText(change) })),
   );
   const value = (text: string) =>
     text === '' ? <span className="text-muted">{t('unset')}</span> : <code>{text}</code>;
@@ -38,12 +39,12 @@ export function DriftTable({ objects, isKept = false }: DriftTableProps) {
         </tr>
       </thead>
       <tbody className="max-sm:block">
-        {rows.map(({ name, path, from, to }) => (
+        {rows.map(({ name, path, label, from, to }) => (
           <tr key={`${name} ${path}`} className="border-t border-line max-sm:block">
             <th scope="row" className={`${CELL} font-normal`}>
               <code className="mr-1 font-semibold">{name}</code>{' '}
               <span title={path} className="inline-block">
-                <FieldName path={path} />
+                {label}
               </span>
             </th>
             <td data-label={t(`drift.${running}`)} className={VALUE_CELL}>

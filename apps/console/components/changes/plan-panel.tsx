@@ -7,6 +7,7 @@ import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract
 import { fill } from '@skep/reasons';
 
 import { useReasonTexts } from '../../i18n/provider.tsx';
+import { ServerText } from '../../ui/controls/problem-scope.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { ChangeLine } from './change-line.tsx';
 import { DriftTable } from './drift-table.tsx';
@@ -147,7 +148,7 @@ function DiagnosticLine({
             </button>{' '}
           </>
         )}
-        {message}
+        <ServerText text={message} />
         {family === 'bad' && path.startsWith('services.') ? (
           <span className="text-muted">{` (${path})`}</span>
         ) : null}

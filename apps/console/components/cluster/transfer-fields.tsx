@@ -22,7 +22,7 @@ export function TargetNode({ value, onChange, exceptId }: TargetNodeProps) {
     .map((node) => ({ ref: nodeRef(node, nodes), name: nodeName(node), state: node.spec.availability }))
     .toSorted((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
   return (
-    <Field label={t('target')}>
+    <Field label={t('target')} path="to toNode" value={value}>
       {(control) => (
         <Select {...control} value={value} onChange={(event) => onChange(event.target.value)}>
           <option value="">{t('automatic')}</option>
@@ -52,6 +52,7 @@ export function Passphrase({ value, onChange, isEarlier = false }: PassphrasePro
     <TextField
       label={t('passphrase')}
       hint={isEarlier ? t('earlierPassphraseHint') : t('passphraseHint')}
+      path="passphrase"
       type="password"
       autoComplete="new-password"
       value={value}

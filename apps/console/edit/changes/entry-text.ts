@@ -1,6 +1,7 @@
 import { formatHost } from '@skep/kernel/host-port';
 import { isRecord } from '@skep/kernel/json';
 
+import { fieldLabel, splitPath, type Labels } from './field-labels.ts';
 import { valueText } from './value-text.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
@@ -26,16 +27,23 @@ function port({ hostIp, publishedPort, targetPort, protocol, publishMode, ...opt
   const published = text(unless(publishedPort, 0));
   const prefix = host === '' && published === '' ? '' : `${host}${published}:`;
   const suffix = protocol === 'tcp' ? '' : `/${text(protocol)}`;
-  return [`${prefix}${text(targetPort)}${suffix}`, { mode: unless(publishMode, 'ingress'), ...options }];
+  return [
+    `${prefix}${text(targetPort)}${suffix}`,
+    { publishMode: unless(publishMode, 'ingress'), ...options },
+  ];
 }
 
 function fileReference(entry: Entry): ShortForm {
-  const { secretName, configName, file, ...options } = entry;
+  const { secretName, configName, secretId, configId, file, ...options } = entry;
   const source = text(secretName ?? configName);
   const { name, uid, gid, mode } = isRecord(file) ? file : ({} as Entry);
   return [
     joined(source, unless(name, source)),
-    { uid: unless(uid, '0'), gid: unless(gid, '0'), mode: unless(mode, 0o444), ...options },
+    {
+      file: { uid: unless(uid, '0'), gid: unless(gid, '0'), mode: unless(mode, 0o444) },
+      version: secretId ?? configId,
+      ...options,
+    },
   ];
 }
 
@@ -51,18 +59,15 @@ const SHORT_FORMS: Readonly<Record<string, (entry: Entry) => ShortForm>> = {
   'endpoint.ports': port,
 };
 
-function optionTexts(parent: string, options: Entry, prefix = ''): string[] {
+function optionTexts(parent: string, options: Entry, labels: Labels, prefix = ''): string[] {
   return Object.entries(options).flatMap(([key, value]) => {
     const path = `${prefix}${key}`;
     if (isRecord(value)) {
-      return optionTexts(parent, value, `${path}.`);
+      return optionTexts(parent, value, labels, `${path}.`);
     }
-    const isFileMode = key === 'mode' && typeof value === 'number';
-    const shown = isFileMode ? `0${value.toString(8)}` : entryText(`${parent}.${path}`, value);
-    // The value has its own unit.
-    const name =
-      typeof value === 'number' ? path.replace(/(?:Bytes|Ns)$/, '').replace(/nanoCpus$/, 'cpus') : path;
-    return value === undefined ? [] : [`${name}=${shown}`];
+    const isUserKey = splitPath(`${parent}.${key}`)[1] === key;
+    const shown = entryText(`${parent}.${path}`.replace(/^\./, ''), value, labels);
+    return value === undefined ? [] : [`${isUserKey ? path : fieldLabel(path, labels)}: ${shown}`];
   });
 }
 
@@ -70,21 +75,20 @@ function optionTexts(parent: string, options: Entry, prefix = ''): string[] {
  * Formats a spec value. Mounts, ports, secrets, configs, networks and ulimits get the short syntax of a Compose file,
  * such as `data:/var/lib/data:ro`. Their other options follow in parentheses, so that no difference is hidden.
  */
-export function entryText(path: string, value: unknown): string {
-  const shortForm = SHORT_FORMS[path.replace(/\[\d+\]$/, '')];
-  // An object that only one side has, such as the endpoint with its first port, arrives as one change.
-  if (shortForm === undefined && isRecord(value)) {
-    return optionTexts(path, value).join(' ');
+export function entryText(path: string, value: unknown, labels: Labels): string {
+  const field = path.replace(/^spec\.|\[\d*\]$/g, '');
+  if (Array.isArray(value)) {
+    // The words of a command can contain commas and spaces.
+    const isCommand = /(?:command|args|test)$/.test(field);
+    return isCommand
+      ? JSON.stringify(value)
+      : value.map((entry) => entryText(field, entry, labels)).join(', ');
   }
-  const entries: readonly unknown[] = Array.isArray(value) ? value : [value];
-  if (shortForm === undefined || !entries.every((entry) => isRecord(entry))) {
-    return valueText(path, value);
+  if (!isRecord(value)) {
+    const shown = valueText(splitPath(field)[1] === '' ? field : '', value);
+    return typeof value === 'boolean' ? (labels(shown) ?? shown) : shown;
   }
-  return entries
-    .map((entry) => {
-      const [short, options] = shortForm(entry);
-      const rest = optionTexts(path, options).join(' ');
-      return rest === '' ? short : `${short} (${rest})`;
-    })
-    .join(', ');
+  const [short, options] = SHORT_FORMS[field]?.(value) ?? ['', value];
+  const rest = optionTexts(field, options, labels).join(', ');
+  return short === '' || rest === '' ? short + rest : `${short} (${rest})`;
 }

@@ -1,80 +1,65 @@
 import { valueText } from './value-text.ts';
 
-/** Message keys of the labels of service fields, by path. The longest matching prefix wins. */
-export const FIELD_LABELS = {
-  name: 'name',
-  labels: 'labels',
-  'mode.type': 'mode',
-  'mode.replicas': 'replicas',
-  'task.container.image': 'image',
-  'task.container.command': 'entrypoint',
-  'task.container.args': 'arguments',
-  'task.container.env': 'environment',
-  'task.container.user': 'user',
-  'task.container.dir': 'directory',
-  'task.container.hostname': 'hostname',
-  'task.container.labels': 'containerLabels',
-  'task.container.mounts': 'mounts',
-  'task.container.secrets': 'secrets',
-  'task.container.configs': 'configs',
-  'task.container.healthcheck': 'health',
-  'task.container.stopGracePeriodNs': 'stopGrace',
-  'task.networks': 'networks',
-  'task.placement.constraints': 'constraints',
-  'task.placement.maxReplicasPerNode': 'perNode',
-  'task.resources.reservations.nanoCpus': 'cpuReserved',
-  'task.resources.reservations.memoryBytes': 'memoryReserved',
-  'task.resources.limits.nanoCpus': 'cpuLimit',
-  'task.resources.limits.memoryBytes': 'memoryLimit',
-  'task.restart': 'restart',
-  'task.forceUpdate': 'forced',
-  'endpoint.ports': 'ports',
-  update: 'update',
-  rollback: 'rollback',
-} as const;
+/** Returns the label of a path segment, or of `parent_segment` where a segment means something else in its parent. */
+export type Labels = (key: string) => string | undefined;
 
-export type FieldLabelKey = (typeof FIELD_LABELS)[keyof typeof FIELD_LABELS];
+/** Segments that only group other fields. */
+const GROUPS =
+  /^(?:spec|task|container|resources|placement|endpoint|tuning|hostAccess|privileges|hooks|orchestration|dispatcher|bundle|match)$/;
+/** Fields whose keys are chosen by the user. */
+const MAPS = /(?<=(?:^|\.)(?:labels|env|sysctls|options|driverOpts|auxAddresses))\./;
 
-export interface FieldLabel {
-  readonly key: FieldLabelKey;
-  /** The remainder of the path, such as `order` in the update policy. */
-  readonly part: string;
+/** Splits a path into that of its field and, inside a map, the user's key. */
+export function splitPath(path: string): readonly [field: string, key: string] {
+  const at = path.search(MAPS);
+  return at < 0 ? [path, ''] : [path.slice(0, at), path.slice(at + 1)];
 }
 
-/** The fields whose parts are options. The parts of other fields are names that the user chose. */
-const POLICIES: ReadonlySet<FieldLabelKey> = new Set(['health', 'restart', 'update', 'rollback']);
-
-/** Returns an option's name in a Compose file: `startPeriodNs` is `start_period`. */
-function composeKey(option: string): string {
-  return option.replace(/Ns$/, '').replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+/** Returns a label such as `Health check › Interval`. A field of a later version gets its name in words. */
+export function fieldLabel(path: string, labels: Labels): string {
+  const [field, key] = splitPath(path);
+  const segments = field.split('.').map((segment) => /^(\w*)(?:\[(\d+)\])?/.exec(segment) ?? []);
+  const parts = segments.flatMap(([, name = '', index], at) => {
+    const [parent = '', child] = [segments[at - 1]?.[1], segments[at + 1]?.[1]];
+    if (child !== undefined && (GROUPS.test(name) || labels(`${name}_${child}`) !== undefined)) {
+      return [];
+    }
+    const words = name
+      .replace(/(?:Ms|Ns|Bytes)$/, '')
+      .replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+    const label = labels(`${parent}_${name}`) ?? labels(name) ?? words;
+    return index === undefined ? label : `${label} #${String(Number(index) + 1)}`;
+  });
+  return `${parts.join(' › ')} ${key}`.trim();
 }
 
-const LONGEST_FIRST = Object.entries(FIELD_LABELS).toSorted(([a], [b]) => b.length - a.length);
-
-/** Returns the label of a spec field, or `undefined` if it has none. */
-export function fieldLabel(path: string): FieldLabel | undefined {
-  const found = LONGEST_FIRST.find(
-    ([prefix]) => path === prefix || path.startsWith(`${prefix}.`) || path.startsWith(`${prefix}[`),
-  );
-  if (found === undefined) {
-    return undefined;
-  }
-  const [prefix, key] = found;
-  const part = path.slice(prefix.length).replace(/^\./, '');
-  return { key, part: POLICIES.has(key) ? composeKey(part) : part };
-}
-
-const AUDITED_CHANGE = /(?<=^|, |: )([a-z][\w.[\]-]*)(?: (\S+) -> (\S+?))?(?=$|, )/g;
+const AUDITED_CHANGE = /(?<=^|, |: )([a-z][\w.[\]/-]*)(?: (\S+) -> (\S+?))?(?=$|, )/g;
 
 /** Replaces the field paths in an audit detail (`task.restart.delayNs, mode.replicas 1 -> 2`) with their labels. */
-export function labelPaths(detail: string, translate: (key: FieldLabelKey) => string): string {
+export function labelPaths(detail: string, labels: Labels): string {
   return detail.replaceAll(AUDITED_CHANGE, (change, path: string, before?: string, after?: string) => {
-    const field = fieldLabel(path);
-    if (field === undefined) {
+    // A detail can also list names, which are not fields.
+    const segments = splitPath(path)[0]
+      .split(/\[\d+\]\.?|\./)
+      .filter(Boolean);
+    if (
+      !segments.every(
+        (name, at) =>
+          GROUPS.test(name) ||
+          labels(name) ||
+          labels(`${segments[at - 1] ?? ''}_${name}`) ||
+          labels(`${name}_${segments[at + 1] ?? ''}`),
+      )
+    ) {
       return change;
     }
-    const label = `${translate(field.key)} ${field.part}`.trimEnd();
-    const text = (value = '') => (/^\d+$/.test(value) ? valueText(path, Number(value)) : value);
-    return before === undefined ? label : `${label} ${text(before)} → ${text(after)}`;
+    const text = (value = '') =>
+      value === 'unset'
+        ? '–'
+        : (/^(?:true|false)$/.test(value) && labels(value)) ||
+          valueText(path, value).replaceAll(/["[\]]/g, '');
+    return before === undefined
+      ? fieldLabel(path, labels)
+      : `${fieldLabel(path, labels)} ${text(before)} → ${text(after)}`;
   });
 }

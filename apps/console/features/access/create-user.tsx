@@ -5,44 +5,58 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { Button } from '../../ui/controls/button.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
+import { useForm } from '../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import {
-  PasswordLinkField,
+  PasswordLinkDialog,
   createPasswordLink,
   usePasswordSetup,
   type PasswordLink,
 } from './password-setup.tsx';
+import { ProjectRoleField } from './project-role-field.tsx';
 import { GroupsField, RoleField } from './role-field.tsx';
 import { parseGroups, type ClusterRole } from './users.ts';
 
+interface CreateUserProps {
+  /** Invites the user to this project only, with a link. */
+  readonly project?: string;
+  readonly onClose: () => void;
+}
+
 /** Dialog that creates a user with a role and a password or an invitation link. */
-export function CreateUser({ onClose }: { readonly onClose: () => void }) {
+export function CreateUser({ project, onClose }: CreateUserProps) {
+  const p = useTranslations('projects');
   const t = useTranslations('access');
   const c = useTranslations('common');
-  const [typedName, setName] = useState('');
-  const [role, setRole] = useState<ClusterRole>('viewer');
-  const [groupsText, setGroupsText] = useState('');
+  const { form, field } = useForm({
+    name: '',
+    role: 'viewer' as ClusterRole,
+    projectRole: 'viewer',
+    groups: '',
+  });
   const [link, setLink] = useState<PasswordLink>();
   const passwordSetup = usePasswordSetup();
-  const name = typedName.trim();
-  // If only the link request failed, a retry must not create the user again.
+  const name = form.name.trim();
+  // If only a later request failed, a retry must not create the user again.
   const createdName = useRef<string>(undefined);
   const action = useMutation(async () => {
     if (createdName.current !== name) {
       const { password } = passwordSetup;
-      const groups = parseGroups(groupsText);
+      const groups = parseGroups(form.groups);
       await call('createUser', {
         body: {
           name,
-          role,
+          role: project === undefined ? form.role : 'none',
           ...(groups.length === 0 ? {} : { groups }),
           ...(password === undefined ? {} : { password }),
         },
       });
       createdName.current = name;
+    }
+    if (project !== undefined) {
+      const params = { project, kind: 'user', subject: name } as const;
+      await call('putRoleBinding', { params, body: { role: form.projectRole } });
     }
     if (passwordSetup.password === undefined) {
       setLink(await createPasswordLink(name));
@@ -52,41 +66,28 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
   });
   const missing = name === '' ? t('nameMissing') : passwordSetup.missing;
   if (link !== undefined) {
-    return (
-      <Dialog
-        onClose={onClose}
-        isModal
-        title={t('linkTitle', { name })}
-        footer={
-          <Button tone="primary" onClick={onClose}>
-            {t('linkCopied')}
-          </Button>
-        }
-      >
-        <PasswordLinkField name={name} link={link} />
-      </Dialog>
-    );
+    return <PasswordLinkDialog link={link} onClose={onClose} />;
   }
   return (
     <ActionDialog
       isForm
-      title={t('create')}
-      confirm={c('create')}
+      title={project === undefined ? t('create') : p('inviteTitle', { project })}
+      description={project && p('inviteText')}
+      confirm={project === undefined ? c('create') : t('createLink')}
       blocked={missing}
       action={action}
       onClose={onClose}
     >
-      <TextField
-        label={c('name')}
-        hint={t('nameHint')}
-        autoFocus
-        autoCapitalize="none"
-        value={typedName}
-        onChange={setName}
-      />
-      <RoleField value={role} onChange={setRole} />
-      <GroupsField value={groupsText} onChange={setGroupsText} />
-      {passwordSetup.fields}
+      <TextField label={c('name')} hint={t('nameHint')} autoFocus autoCapitalize="none" {...field('name')} />
+      {project === undefined ? (
+        <>
+          <RoleField {...field('role')} />
+          <GroupsField {...field('groups')} />
+          {passwordSetup.fields}
+        </>
+      ) : (
+        <ProjectRoleField {...field('projectRole')} />
+      )}
     </ActionDialog>
   );
 }

@@ -7,7 +7,7 @@ import type { TokenView } from '@skep/contract';
 import { shortName } from '@skep/model/project-names';
 
 import { MutedTime } from '../../ui/format/quantity.tsx';
-import type { Column } from '../../ui/table/data-table.tsx';
+import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { useRoleName } from '../session/use-projects.ts';
 
 /** An API token or a client certificate. */
@@ -23,38 +23,30 @@ function limitText({ limit }: Credential): string | undefined {
 
 const roleOf = ({ role, limit }: Credential): string => limit?.role ?? role;
 
-/** The row of a credential on a narrow screen. `children` are its actions. */
-export function CredentialCard({
-  credential,
-  children,
-}: {
-  readonly credential: Credential;
-  readonly children: ReactNode;
-}) {
-  const t = useTranslations('tokens');
-  const format = useFormatter();
-  const roleName = useRoleName();
-  return (
-    <div className="flex items-center gap-2">
-      <div className="min-w-0 flex-1">
-        <p className="text-base font-medium">{credential.name}</p>
-        <p className="text-xs text-muted">
-          {[roleName(roleOf(credential)), limitText(credential) ?? [], credential.ownerName]
-            .flat()
-            .join(' · ')}{' '}
-          · {t('expiresOn', { date: format.dateTime(credential.expiresAtMs, { dateStyle: 'medium' }) })}
-        </p>
-      </div>
-      {children}
-    </div>
-  );
+interface CredentialTableProps<T> {
+  readonly label: string;
+  readonly nameHeader: string;
+  readonly rows: readonly T[];
+  readonly actions: (credential: T) => ReactNode;
 }
 
-export function useCredentialColumns<T extends Credential>(nameHeader: string): readonly Column<T>[] {
+export function CredentialTable<T extends Credential & { readonly id: string }>({
+  nameHeader,
+  ...table
+}: CredentialTableProps<T>) {
   const t = useTranslations('tokens');
   const format = useFormatter();
   const roleName = useRoleName();
-  return useMemo(
+  const card = (credential: T) => (
+    <RowCard actions={table.actions(credential)}>
+      <p className="text-base font-medium">{credential.name}</p>
+      <p className="text-xs text-muted">
+        {[roleName(roleOf(credential)), limitText(credential) ?? [], credential.ownerName].flat().join(' · ')}{' '}
+        · {t('expiresOn', { date: format.dateTime(credential.expiresAtMs, { dateStyle: 'medium' }) })}
+      </p>
+    </RowCard>
+  );
+  const columns = useMemo<readonly Column<T>[]>(
     () => [
       {
         key: 'name',
@@ -101,4 +93,5 @@ export function useCredentialColumns<T extends Credential>(nameHeader: string): 
     ],
     [t, format, roleName, nameHeader],
   );
+  return <DataTable {...table} columns={columns} rowKey={({ id }) => id} card={card} />;
 }

@@ -10,9 +10,8 @@ import { SectionPage } from '../../navigation/section-page.tsx';
 import { RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { CredentialCard, useCredentialColumns } from './credential-table.tsx';
+import { CredentialTable } from './credential-table.tsx';
 import { DockerListenerPanel } from './docker-listener-panel.tsx';
 
 /** Shows how Docker clients connect, and lists their certificates. */
@@ -20,7 +19,6 @@ export function DockerClientsScreen() {
   const t = useTranslations('dockerClients');
   const query = useQuery('dockerCertificates', (signal) => call('listDockerCertificates', { signal }));
   const blocked = useBlocked('token.own');
-  const columns = useCredentialColumns<DockerCertificateView>(t('certificate'));
   const certificates = query.data?.items ?? [];
   const revocation = useConfirmation(({ id, name }: DockerCertificateView) => ({
     title: t('revokeOf', { name }),
@@ -52,15 +50,11 @@ export function DockerClientsScreen() {
           isEmpty={certificates.length === 0}
           empty={<Empty title={t('empty')}>{t('emptyText')}</Empty>}
         >
-          <DataTable
+          <CredentialTable
             label={t('certificates')}
-            columns={columns}
+            nameHeader={t('certificate')}
             rows={certificates}
-            rowKey={({ id }) => id}
             actions={revokeButton}
-            card={(certificate) => (
-              <CredentialCard credential={certificate}>{revokeButton(certificate)}</CredentialCard>
-            )}
           />
         </QueryFrame>
       </div>

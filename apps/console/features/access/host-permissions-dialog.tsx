@@ -4,7 +4,6 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useSyncedCall } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { HOST_PERMISSIONS, grantedHostPermissions, type AccessRules } from './permissions.ts';
@@ -19,10 +18,7 @@ export function HostPermissionsDialog({ granted, onClose }: HostPermissionsDialo
   const t = useTranslations('roles');
   const syncedCall = useSyncedCall();
   const [selected, setSelected] = useState(grantedHostPermissions(granted));
-  const action = useMutation(async () => {
-    await syncedCall('patchCluster', { body: { deployerPermissions: selected } });
-    onClose();
-  });
+  const action = () => syncedCall('patchCluster', { body: { deployerPermissions: selected } });
   return (
     <ActionDialog
       title={t('hostPermissions')}

@@ -4,9 +4,11 @@ import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
+import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 import { welcomeLink } from './users.ts';
@@ -57,6 +59,7 @@ export function usePasswordSetup(): PasswordSetup {
 }
 
 export interface PasswordLink {
+  readonly name: string;
   readonly url: string;
   readonly expiresAtMs: number;
 }
@@ -67,22 +70,40 @@ export interface PasswordLink {
  */
 export async function createPasswordLink(name: string): Promise<PasswordLink> {
   const { token, expiresAtMs } = await call('createPasswordLink', { params: { user: name } });
-  return { url: welcomeLink(window.location.origin, name, token), expiresAtMs };
+  return { name, url: welcomeLink(window.location.origin, name, token), expiresAtMs };
 }
 
-export function PasswordLinkField({ name, link }: { readonly name: string; readonly link: PasswordLink }) {
+export function PasswordLinkDialog({
+  link,
+  onClose,
+}: {
+  readonly link: PasswordLink;
+  readonly onClose: () => void;
+}) {
+  const { name } = link;
   const t = useTranslations('access');
   const format = useFormatter();
   return (
-    <div className="space-y-3">
-      <Banner tone="warn">{t('linkOnce')}</Banner>
-      <CopyField label={t('copyLink')} text={link.url} />
-      <p className="text-muted">
-        {t('linkText', {
-          name,
-          end: format.dateTime(link.expiresAtMs, { dateStyle: 'medium', timeStyle: 'short' }),
-        })}
-      </p>
-    </div>
+    <Dialog
+      isModal
+      title={t('linkTitle', { name })}
+      onClose={onClose}
+      footer={
+        <Button tone="primary" onClick={onClose}>
+          {t('linkCopied')}
+        </Button>
+      }
+    >
+      <div className="space-y-3">
+        <Banner tone="warn">{t('linkOnce')}</Banner>
+        <CopyField label={t('copyLink')} text={link.url} />
+        <p className="text-muted">
+          {t('linkText', {
+            name,
+            end: format.dateTime(link.expiresAtMs, { dateStyle: 'medium', timeStyle: 'short' }),
+          })}
+        </p>
+      </div>
+    </Dialog>
   );
 }

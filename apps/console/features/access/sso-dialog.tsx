@@ -6,11 +6,10 @@ import { useTranslations } from 'use-intl';
 import type { SsoView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { Checkbox, TextAreaField, TextField } from '../../ui/controls/field.tsx';
+import { useForm } from '../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
-import { errorsByField } from '../../ui/status/problem.tsx';
-import { toSsoChanges, toSsoForm, type SsoForm } from './sso-form.ts';
+import { toSsoChanges, toSsoForm } from './sso-form.ts';
 
 interface SsoDialogProps {
   readonly sso: SsoView | undefined;
@@ -20,19 +19,12 @@ interface SsoDialogProps {
 
 export function SsoDialog({ sso, onClose, onSaved }: SsoDialogProps) {
   const t = useTranslations('sso');
-  const [form, setForm] = useState(() => toSsoForm(sso, window.location.origin));
+  const { form, field } = useForm(() => toSsoForm(sso, window.location.origin));
   const [promptsForConsent, setPromptsForConsent] = useState(sso?.promptsForConsent ?? false);
-  const action = useMutation(async () => {
+  const action = async () => {
     await call('patchSso', { body: { ...toSsoChanges(form), promptsForConsent } });
     onSaved();
-    onClose();
-  });
-  const errors = errorsByField(action.error);
-  const field = (name: keyof SsoForm) => ({
-    value: form[name],
-    error: errors[name],
-    onChange: (text: string) => setForm((current) => ({ ...current, [name]: text })),
-  });
+  };
   return (
     <ActionDialog isForm title={t('title')} confirm={t('save')} action={action} onClose={onClose}>
       <TextField

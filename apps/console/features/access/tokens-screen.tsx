@@ -13,9 +13,8 @@ import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
-import { DataTable } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { CredentialCard, useCredentialColumns } from './credential-table.tsx';
+import { CredentialTable } from './credential-table.tsx';
 import { curlCommand } from './curl.ts';
 
 const CreateToken = lazyDialog(async () => (await import('./create-token.tsx')).CreateToken);
@@ -27,7 +26,6 @@ export function TokensScreen() {
   const query = useQuery('tokens', (signal) => call('listTokens', { signal }));
   const blocked = useBlocked('token.own');
   const [isCreating, setCreating] = useState(false);
-  const columns = useCredentialColumns<Token>(t('name'));
   const tokens = query.data?.items ?? [];
   const removal = useConfirmation((target: Token) => ({
     title: t('removeTitle', { name: target.name }),
@@ -71,14 +69,7 @@ export function TokensScreen() {
           </Empty>
         }
       >
-        <DataTable
-          label={t('title')}
-          columns={columns}
-          rows={tokens}
-          rowKey={(token) => token.id}
-          actions={rowActions}
-          card={(token) => <CredentialCard credential={token}>{rowActions(token)}</CredentialCard>}
-        />
+        <CredentialTable label={t('title')} nameHeader={t('name')} rows={tokens} actions={rowActions} />
       </QueryFrame>
       {isCreating ? (
         <CreateToken

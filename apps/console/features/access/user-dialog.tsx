@@ -7,15 +7,12 @@ import type { LOGIN_TOKEN_PREFIX, UserView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { Form } from '../../ui/controls/form.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useMe } from '../session/session.tsx';
 import {
-  PasswordLinkField,
+  PasswordLinkDialog,
   createPasswordLink,
   usePasswordSetup,
   type PasswordLink,
@@ -54,10 +51,7 @@ function RoleDialog({ user, onClose }: Props) {
     ...(role === clusterRoleOf(user) ? {} : { role }),
     ...(groups.join('\n') === savedGroups ? {} : { groups }),
   };
-  const action = useMutation(async () => {
-    await call('patchUser', { params: { user: user.id }, body });
-    onClose();
-  });
+  const action = () => call('patchUser', { params: { user: user.id }, body });
   return (
     <ActionDialog
       title={t('roleTitle', { name: user.name })}
@@ -75,7 +69,6 @@ function RoleDialog({ user, onClose }: Props) {
 
 function PasswordDialog({ user, onClose }: Props) {
   const t = useTranslations('access');
-  const c = useTranslations('common');
   const [link, setLink] = useState<PasswordLink>();
   const passwordSetup = usePasswordSetup();
   const action = useMutation(async () => {
@@ -87,46 +80,19 @@ function PasswordDialog({ user, onClose }: Props) {
     await call('patchUser', { params: { user: user.id }, body: { password } });
     onClose();
   });
-  return (
-    <Dialog
-      onClose={onClose}
+  return link === undefined ? (
+    <ActionDialog
+      isForm
       title={t('passwordTitle', { name: user.name })}
-      isModal={link !== undefined}
-      footer={
-        link === undefined ? (
-          <>
-            <Button onClick={onClose}>{c('cancel')}</Button>
-            <Button
-              tone="primary"
-              type="submit"
-              form="new-password"
-              busy={action.isBusy}
-              blocked={passwordSetup.missing}
-            >
-              {passwordSetup.password === undefined ? t('createLink') : t('setPassword')}
-            </Button>
-          </>
-        ) : (
-          <Button tone="primary" onClick={onClose}>
-            {t('linkCopied')}
-          </Button>
-        )
-      }
+      confirm={t(passwordSetup.password === undefined ? 'createLink' : 'setPassword')}
+      blocked={passwordSetup.missing}
+      action={action}
+      onClose={onClose}
     >
-      {link === undefined ? (
-        <Form
-          id="new-password"
-          className="space-y-4"
-          canSubmit={passwordSetup.missing === undefined}
-          onSubmit={() => void action.run()}
-        >
-          {passwordSetup.fields}
-          <InlineProblem error={action.error} />
-        </Form>
-      ) : (
-        <PasswordLinkField name={user.name} link={link} />
-      )}
-    </Dialog>
+      {passwordSetup.fields}
+    </ActionDialog>
+  ) : (
+    <PasswordLinkDialog link={link} onClose={onClose} />
   );
 }
 
@@ -139,46 +105,34 @@ function ResetSecondFactorDialog({ user, onClose }: Props) {
       command={`swarm user update --reset-second-factor ${user.name}`}
       confirm={t('reset')}
       onClose={onClose}
-      act={async () => {
-        await call('resetSecondFactor', { params: { user: user.id } });
-      }}
+      act={() => call('resetSecondFactor', { params: { user: user.id } })}
     />
   );
 }
 
 type RevokeAction = 'sessions' | 'disable' | 'remove';
 
-const COMMANDS: Readonly<Record<RevokeAction, string>> = {
-  sessions: 'swarm user update --revoke-sessions',
-  disable: 'swarm user update --disable',
-  remove: 'swarm user rm',
+const REVOCATIONS: Readonly<
+  Record<RevokeAction, readonly [command: string, act: (user: string) => Promise<unknown>]>
+> = {
+  sessions: ['update --revoke-sessions', (user) => call('endUserSessions', { params: { user } })],
+  disable: ['update --disable', (user) => call('patchUser', { params: { user }, body: { disabled: true } })],
+  remove: ['rm', (user) => call('removeUser', { params: { user } })],
 };
-
-async function revoke(verb: RevokeAction, user: string): Promise<void> {
-  switch (verb) {
-    case 'sessions':
-      await call('endUserSessions', { params: { user } });
-      return;
-    case 'disable':
-      await call('patchUser', { params: { user }, body: { disabled: true } });
-      return;
-    case 'remove':
-      await call('removeUser', { params: { user } });
-  }
-}
 
 function RevokeDialog({ verb, user, onClose }: Props & { readonly verb: RevokeAction }) {
   const t = useTranslations('access');
   const me = useMe();
+  const [command, act] = REVOCATIONS[verb];
   const isSelf = me?.userId === user.id;
   return (
     <ConfirmRemoval
       title={t(`revokeTitle.${verb}`, { name: user.name })}
       text={isSelf ? t(`revokeSelfText.${verb}`) : t(`revokeText.${verb}`)}
-      command={`${COMMANDS[verb]} ${user.name}`}
+      command={`swarm user ${command} ${user.name}`}
       confirm={t(`verbs.${verb}`)}
       onClose={onClose}
-      act={() => revoke(verb, user.id)}
+      act={() => act(user.id)}
     >
       {verb === 'sessions' ? <RemainingTokens user={user} /> : null}
     </ConfirmRemoval>

@@ -4,6 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import type { BackupProblem } from '@skep/model';
 
+import { ServerText } from '../../ui/controls/problem-scope.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 
 /** Shows what the alerts and `swarm doctor` report about backups, with one banner for each kind. */
@@ -14,7 +15,7 @@ export function BackupProblems({ problems }: { readonly problems: readonly Backu
       <p className="font-semibold">{t(`problems.${kind}`)}</p>
       {group.map(({ message }) => (
         <p key={message} className="break-words text-muted">
-          {message}
+          <ServerText text={message} />
         </p>
       ))}
     </Banner>

@@ -103,14 +103,7 @@ export function BackupsScreen() {
         </div>
       </QueryFrame>
       {isEditing ? (
-        <ScheduleDialog
-          schedule={schedule}
-          onClose={() => setEditing(false)}
-          onSaved={() => {
-            setEditing(false);
-            reload();
-          }}
-        />
+        <ScheduleDialog schedule={schedule} onClose={() => setEditing(false)} onSaved={reload} />
       ) : null}
       {unscheduling.dialog}
     </Page>

@@ -11,7 +11,7 @@ import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { BackupKind, useBackupNotes } from './backup-notes.tsx';
 import { backupState, bytesOf, type Backup } from './backup-state.ts';
 
@@ -80,28 +80,25 @@ export function BackupsTable({ backups, blocked, job, onDeleted, onRestore }: Ba
         }
         actions={rowActions}
         card={(backup) => (
-          <div className="flex items-center gap-2">
-            <div className="min-w-0 flex-1 space-y-0.5">
-              <p className="flex items-baseline justify-between gap-3">
-                <StateBadge state={backupState(backup)} />
-                <span className="text-xs text-muted">
-                  <RelTime atMs={backup.endedAtMs} />
-                </span>
-              </p>
-              <button
-                type="button"
-                className="mono min-h-6 text-left text-xs link break-all text-muted"
-                onClick={() => setOpenKey(keyOf(backup))}
-              >
-                {backup.name}
-              </button>
-              <p className="text-xs break-words">
-                <BackupKind backup={backup} /> · {backup.destination}
-              </p>
-              <p className="text-xs break-words empty:hidden">{noteOf(backup)}</p>
-            </div>
-            {rowActions(backup)}
-          </div>
+          <RowCard actions={rowActions(backup)}>
+            <p className="flex items-baseline justify-between gap-3">
+              <StateBadge state={backupState(backup)} />
+              <span className="text-xs text-muted">
+                <RelTime atMs={backup.endedAtMs} />
+              </span>
+            </p>
+            <button
+              type="button"
+              className="mono min-h-6 text-left text-xs link break-all text-muted"
+              onClick={() => setOpenKey(keyOf(backup))}
+            >
+              {backup.name}
+            </button>
+            <p className="text-xs break-words">
+              <BackupKind backup={backup} /> · {backup.destination}
+            </p>
+            <p className="text-xs break-words empty:hidden">{noteOf(backup)}</p>
+          </RowCard>
         )}
       />
       {deleted === undefined ? null : (

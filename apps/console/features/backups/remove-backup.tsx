@@ -28,7 +28,7 @@ export function RemoveBackup({ name, onClose, onDone }: RemoveBackupProps) {
         onDone();
       }}
     >
-      <Checkbox label={t('force')} hint={t('forceHint')} checked={force} onChange={setForce} />
+      <Checkbox label={t('force')} hint={t('forceHint')} path="force" checked={force} onChange={setForce} />
     </ConfirmRemoval>
   );
 }

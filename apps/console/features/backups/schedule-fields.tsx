@@ -3,8 +3,9 @@
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { Checkbox, Field, Select, TextAreaField, TextField } from '../../ui/controls/field.tsx';
+import { Checkbox, TextAreaField, TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
+import { type FormState } from '../../ui/controls/use-form.ts';
 import {
   RETENTION_RULES,
   UNITS,
@@ -13,10 +14,7 @@ import {
   type ScheduleForm,
 } from './schedule-form.ts';
 
-interface SectionProps<T = ScheduleForm> {
-  readonly form: T;
-  readonly change: (part: Partial<T>) => void;
-}
+type SectionProps<T = ScheduleForm> = FormState<T>;
 
 interface GroupProps {
   readonly title: string;
@@ -36,7 +34,8 @@ function Group({ title, hint, children }: GroupProps) {
 
 export function DestinationFields({
   form,
-  change,
+  field,
+  check,
   hasKey,
 }: SectionProps<DestinationForm> & { readonly hasKey: boolean }) {
   const t = useTranslations('backups');
@@ -46,40 +45,31 @@ export function DestinationFields({
   ) => (
     <TextField
       label={t(`fields.${name}`)}
-      {...(part.hint === undefined ? {} : { hint: part.hint })}
+      hint={part.hint}
       mono={part.type === undefined}
       type={part.type ?? 'text'}
       autoComplete={part.type === undefined ? 'off' : 'new-password'}
       example={part.example}
-      value={form[name]}
-      onChange={(text) => change({ [name]: text })}
+      {...field(name)}
     />
   );
   return (
     <Group title={t('destination')}>
       <div className="space-y-4">
         <div className="grid gap-4 sm:grid-cols-[220px_1fr]">
-          <Field label={t('kind')}>
-            {(control) => (
-              <Select
-                {...control}
-                autoFocus
-                value={form.type}
-                onChange={(event) => change({ type: event.target.value === 's3' ? 's3' : 'folder' })}
-              >
-                <option value="folder">{t('directory')}</option>
-                <option value="s3">{t('bucket')}</option>
-              </Select>
-            )}
-          </Field>
+          <SelectField
+            label={t('kind')}
+            {...field('type')}
+            values={['folder', 's3']}
+            name={(type) => t(type === 's3' ? 'bucket' : 'directory')}
+          />
           {form.type === 'folder' ? (
             <TextField
               label={t('fields.path')}
               hint={t('pathHint')}
               mono
               example="/mnt/backups"
-              value={form.path}
-              onChange={(text) => change({ path: text })}
+              {...field('path')}
             />
           ) : (
             text('endpoint', { example: 'https://s3.eu-west-1.amazonaws.com' })
@@ -102,8 +92,8 @@ export function DestinationFields({
             <Checkbox
               label={t('pathStyle')}
               hint={t('pathStyleHint')}
-              checked={form.isPathStyle}
-              onChange={(isPathStyle) => change({ isPathStyle })}
+              {...check('isPathStyle')}
+              path="isPathStyle --path-style"
             />
             <details>
               <summary className="inline-block rounded-sm text-xs text-muted underline-offset-2 hover:underline">
@@ -115,8 +105,7 @@ export function DestinationFields({
                 className="mt-2"
 
                 rows={4}
-                value={form.caPem}
-                onChange={(text) => change({ caPem: text })}
+                {...field('caPem')}
               />
             </details>
           </>
@@ -126,7 +115,7 @@ export function DestinationFields({
   );
 }
 
-export function ContentFields({ form, change }: SectionProps) {
+export function ContentFields({ form, field, check }: SectionProps) {
   const t = useTranslations('backups');
   return (
     <Group title={t('include')}>
@@ -134,59 +123,40 @@ export function ContentFields({ form, change }: SectionProps) {
         <div className="grid gap-4 sm:grid-cols-[220px_1fr]">
           <SelectField
             label={t('volumes')}
-            value={form.volumes}
+            {...field('volumes')}
             values={VOLUME_CHOICES}
             name={(choice) => t(`volumeChoices.${choice}`)}
-            onChange={(volumes) => change({ volumes })}
           />
           {form.volumes === 'named' ? (
             <TextField
               label={t('volumeNames')}
               mono
               example="shop_pgdata, /srv/shop/data"
-              value={form.volumeNames}
-              onChange={(text) => change({ volumeNames: text })}
+              {...field('volumeNames')}
             />
           ) : null}
         </div>
-        <Checkbox
-          label={t('images')}
-          hint={t('imagesHint')}
-          checked={form.images}
-          onChange={(images) => change({ images })}
-        />
+        <Checkbox label={t('images')} hint={t('imagesHint')} {...check('images')} />
       </div>
     </Group>
   );
 }
 
-export function TimingFields({ form, change }: SectionProps) {
+export function TimingFields({ form, change, field }: SectionProps) {
   const t = useTranslations('backups');
   return (
     <Group title={t('schedule')}>
       <div className="grid gap-4 sm:grid-cols-[220px_1fr_1fr]">
         <SelectField
           label={t('frequencyType')}
-          value={form.frequencyType}
+          {...field('frequencyType')}
           values={['daily', 'interval'] as const}
           name={(frequencyType) => t(frequencyType)}
-          onChange={(frequencyType) => change({ frequencyType })}
         />
         {form.frequencyType === 'daily' ? (
           <>
-            <TextField
-              label={t('fields.at')}
-              type="time"
-              required
-              value={form.at}
-              onChange={(text) => change({ at: text })}
-            />
-            <TextField
-              label={t('fields.timeZone')}
-              example="Europe/Paris"
-              value={form.timeZone}
-              onChange={(text) => change({ timeZone: text })}
-            />
+            <TextField label={t('fields.at')} type="time" required {...field('at')} />
+            <TextField label={t('fields.timeZone')} example="Europe/Paris" {...field('timeZone')} />
           </>
         ) : (
           <>
@@ -198,10 +168,9 @@ export function TimingFields({ form, change }: SectionProps) {
             />
             <SelectField
               label={t('fields.unit')}
-              value={form.unit}
+              {...field('unit')}
               values={UNITS}
               name={(unit) => t(`units.${unit}`)}
-              onChange={(unit) => change({ unit })}
             />
           </>
         )}

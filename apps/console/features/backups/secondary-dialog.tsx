@@ -1,12 +1,12 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { BackupScheduleView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
+import { useForm } from '../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { DestinationFields } from './schedule-fields.tsx';
 import { destinationFormOf, destinationOf, missingDestinationField } from './schedule-form.ts';
@@ -19,13 +19,13 @@ interface SecondaryDialogProps {
 
 export function SecondaryDialog({ destination, onClose, onSaved }: SecondaryDialogProps) {
   const t = useTranslations('backups');
-  const [form, setForm] = useState(() => destinationFormOf(destination));
+  const state = useForm(() => destinationFormOf(destination));
   const action = useMutation(async () => {
-    await call('putSecondaryBackupDestination', { body: { destination: destinationOf(form) } });
+    await call('putSecondaryBackupDestination', { body: { destination: destinationOf(state.form) } });
     onSaved();
     onClose();
   });
-  const missing = missingDestinationField(form);
+  const missing = missingDestinationField(state.form);
   return (
     <ActionDialog
       isForm
@@ -37,11 +37,7 @@ export function SecondaryDialog({ destination, onClose, onSaved }: SecondaryDial
       action={action}
       onClose={onClose}
     >
-      <DestinationFields
-        form={form}
-        change={(part) => setForm((old) => ({ ...old, ...part }))}
-        hasKey={destination?.type === 's3'}
-      />
+      <DestinationFields {...state} hasKey={destination?.type === 's3'} />
     </ActionDialog>
   );
 }

@@ -1,7 +1,6 @@
 'use client';
 
 import { useRouter } from 'next/navigation';
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { StackRestorePlan } from '@skep/contract';
@@ -13,11 +12,12 @@ import { Passphrase, TargetNode, withFlags } from '../../components/cluster/tran
 import { routes } from '../../navigation/routes.ts';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
+import { useForm } from '../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes, DateTime } from '../../ui/format/quantity.tsx';
 import { Banner, Fact, FactsPanel, Warnings } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
-import { InlineProblem, notFoundDetail } from '../../ui/status/problem.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBackupLabel } from './backup-notes.tsx';
 import { bestByName, stacksOf, type Backup } from './backup-state.ts';
 
@@ -37,7 +37,7 @@ export function StackRestoreDialog({ stack, backups, initialBackup = '', onClose
   const s = useTranslations('storage');
   const router = useRouter();
   const backupLabel = useBackupLabel();
-  const [form, setForm] = useState({
+  const { form, change, field, check } = useForm({
     backup: initialBackup,
     as: '',
     toNode: '',
@@ -45,7 +45,6 @@ export function StackRestoreDialog({ stack, backups, initialBackup = '', onClose
     allowMissing: false,
     start: true,
   });
-  const change = (part: Partial<typeof form>) => setForm((old) => ({ ...old, ...part }));
   const body: Partial<typeof form> = Object.fromEntries(
     Object.entries(form).filter(([, value]) => value !== ''),
   );
@@ -79,6 +78,7 @@ export function StackRestoreDialog({ stack, backups, initialBackup = '', onClose
       typeName={overwritten}
       blocked={currentData(dryRun) === undefined ? t('needsPlan') : undefined}
       action={action}
+      planError={dryRun.error}
       command={withFlags(`swarm stack restore ${stack}`, {
         from: form.backup,
         as: form.as,
@@ -91,33 +91,25 @@ export function StackRestoreDialog({ stack, backups, initialBackup = '', onClose
       <div className="grid gap-4 sm:grid-cols-2">
         <SelectField
           label={s('backup')}
-          value={form.backup}
+          {...field('backup')}
+          path="backup --from"
           values={['', ...choices.keys()]}
           name={(name) => backupLabel(choices.get(name))}
-          onChange={(backup) => change({ backup })}
         />
-        <TargetNode value={form.toNode} onChange={(toNode) => change({ toNode })} />
+        <TargetNode {...field('toNode')} />
         <TextField
           label={t('newName')}
           hint={t('newNameHint')}
           mono
           example="staging"
-          value={form.as}
+          {...field('as')}
           onChange={(name) => change({ as: name.trim() })}
         />
-        <Passphrase
-          isEarlier={choices.get(form.backup)?.hasOtherPassphrase}
-          value={form.passphrase}
-          onChange={(passphrase) => change({ passphrase })}
-        />
-        <Checkbox label={t('start')} checked={form.start} onChange={(start) => change({ start })} />
-        <Checkbox
-          label={t('allowMissing')}
-          checked={form.allowMissing}
-          onChange={(allowMissing) => change({ allowMissing })}
-        />
+        <Passphrase isEarlier={choices.get(form.backup)?.hasOtherPassphrase} {...field('passphrase')} />
+        <Checkbox label={t('start')} {...check('start')} />
+        <Checkbox label={t('allowMissing')} {...check('allowMissing')} />
       </div>
-      <InlineProblem error={dryRun.error} messages={notFoundDetail(dryRun.error)} />
+      <InlineProblem error={dryRun.error} />
       <div aria-busy={dryRun.isLoading} className="space-y-3">
         {plan === undefined ? dryRun.isLoading && <Loading rows={3} /> : <RestorePlan plan={plan} />}
       </div>

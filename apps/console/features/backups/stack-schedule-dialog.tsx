@@ -1,15 +1,14 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { BackupScheduleView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
+import { useForm } from '../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { RetentionFields, TimingFields } from './schedule-fields.tsx';
-import { formOf, missingTimingField, timingOf, type ScheduleForm } from './schedule-form.ts';
+import { formOf, missingTimingField, timingOf } from './schedule-form.ts';
 
 interface StackScheduleDialogProps {
   readonly stack: string;
@@ -21,14 +20,12 @@ interface StackScheduleDialogProps {
 export function StackScheduleDialog({ stack, initial, onSaved, onClose }: StackScheduleDialogProps) {
   const t = useTranslations('stackBackups');
   const b = useTranslations('backups');
-  const [form, setForm] = useState(() => formOf(initial, Intl.DateTimeFormat().resolvedOptions().timeZone));
-  const change = (part: Partial<ScheduleForm>) => setForm((old) => ({ ...old, ...part }));
-  const action = useMutation(async () => {
-    await call('putStackBackupSchedule', { params: { stack }, body: timingOf(form) });
+  const state = useForm(() => formOf(initial, Intl.DateTimeFormat().resolvedOptions().timeZone));
+  const action = async () => {
+    await call('putStackBackupSchedule', { params: { stack }, body: timingOf(state.form) });
     onSaved();
-    onClose();
-  });
-  const missing = missingTimingField(form);
+  };
+  const missing = missingTimingField(state.form);
   return (
     <ActionDialog
       isForm
@@ -40,8 +37,8 @@ export function StackScheduleDialog({ stack, initial, onSaved, onClose }: StackS
       action={action}
       onClose={onClose}
     >
-      <TimingFields form={form} change={change} />
-      <RetentionFields form={form} change={change} />
+      <TimingFields {...state} />
+      <RetentionFields {...state} />
     </ActionDialog>
   );
 }

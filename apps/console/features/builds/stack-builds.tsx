@@ -14,6 +14,7 @@ import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { MissingBanner } from '../../components/cluster/missing-nodes.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { Button } from '../../ui/controls/button.tsx';
+import { ServerText } from '../../ui/controls/problem-scope.tsx';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
@@ -151,7 +152,7 @@ function BuildLine({ build, isOpen, onToggle, onChanged }: BuildLineProps) {
         <div className="space-y-2 pb-1.5">
           {error === undefined ? null : (
             <p lang="en" className={clsx('break-words', state === 'failed' ? 'text-bad' : 'text-muted')}>
-              {error.message}
+              <ServerText text={error.message} />
             </p>
           )}
           <BuildLog id={id} onFinished={() => state === 'running' && onChanged()} />

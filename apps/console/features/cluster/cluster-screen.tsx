@@ -17,18 +17,16 @@ import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { AlertPanel, FailoverPanel, PoolsPanel, PortsPanel, ReservationPanel } from './editable-panels.tsx';
 import { EncryptionPanel } from './encryption-panel.tsx';
+import { GroupPanel } from './group-panel.tsx';
 import { optionLines, type LogFields } from './log-form.ts';
 import { SecondFactorPolicy } from './second-factor-policy.tsx';
 import { SettingsPanel } from './settings-panel.tsx';
-import { Ipv6Ports, SaferDefaults, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
+import { Toggles, VolumeFailover } from './toggle-panels.tsx';
 
-const ClusterDialog = lazyDialog(async () => (await import('./cluster-dialog.tsx')).ClusterDialog);
 const JoinTokens = lazyDialog(async () => (await import('./join-tokens.tsx')).JoinTokens);
 const CaRotationProgress = lazyDialog(async () => (await import('./ca-rotation.tsx')).CaRotationProgress);
 const RotateCaDialog = lazyDialog(async () => (await import('./rotate-ca-dialog.tsx')).RotateCaDialog);
-const LogDialog = lazyDialog(async () => (await import('./log-dialog.tsx')).LogDialog);
 const LockDialog = lazyDialog(async () => (await import('./lock-dialog.tsx')).LockDialog);
 
 const NS_PER_MS = 1e6;
@@ -43,22 +41,24 @@ export function ClusterScreen() {
         <div className="grid items-start gap-4 px-4 py-4 sm:px-6 xl:grid-cols-2">
           <div className="min-w-0 space-y-4">
             <Settings spec={cluster.spec} />
-            {cluster.failover === undefined ? null : <FailoverPanel settings={cluster.failover} />}
+            <GroupPanel group="failover" cluster={cluster} />
             <VolumeFailover cluster={cluster} />
-            <ValueMasking cluster={cluster} />
-            <Ipv6Ports cluster={cluster} />
-            <PortsPanel cluster={cluster} />
+            <Toggles settings={['maskSensitiveValues', 'publishIpv6']} cluster={cluster} />
+            <GroupPanel group="reservedPorts" cluster={cluster} />
             <EncryptionPanel cluster={cluster} />
-            <AlertPanel cluster={cluster} />
+            <GroupPanel group="alerts" cluster={cluster} />
           </div>
           <div className="min-w-0 space-y-4">
             <AutolockPanel isOn={cluster.spec.autoLockManagers} />
             <JoinTokensPanel />
             <SecondFactorPolicy cluster={cluster} />
             <LogSettings cluster={cluster} />
-            <ReservationPanel cluster={cluster} />
-            <SaferDefaults cluster={cluster} />
-            <PoolsPanel cluster={cluster} />
+            <GroupPanel group="reservation" cluster={cluster} />
+            <Toggles
+              settings={['portReadiness', 'startFirst', 'pinDigests', 'strictNodeAddresses']}
+              cluster={cluster}
+            />
+            <GroupPanel group="addressPools" cluster={cluster} />
             <RootCertificate cluster={cluster} />
           </div>
         </div>
@@ -91,11 +91,7 @@ function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
   const t = useTranslations('cluster');
   const duration = useDuration();
   return (
-    <SettingsPanel
-      title={t('settings')}
-      editLabel={t('edit')}
-      dialog={(onClose) => <ClusterDialog spec={spec} onClose={onClose} />}
-    >
+    <SettingsPanel group="general">
       <dl>
         <Setting name={t('fields.name')} value={spec.name}>
           {t('texts.name')}
@@ -124,11 +120,7 @@ function LogSettings({ cluster }: { readonly cluster: LogFields }) {
   const { logDriver, logRetention: { periodMs, maxBytes } = DEFAULT_LOG_RETENTION } = cluster;
   const isUnlimited = logDriver === undefined || logDriver.options?.['max-size'] === '-1';
   return (
-    <SettingsPanel
-      title={t('title')}
-      editLabel={t('edit')}
-      dialog={(onClose) => <LogDialog cluster={cluster} onClose={onClose} />}
-    >
+    <SettingsPanel group="logs">
       <dl>
         <Setting
           name={t('labels.driver')}

@@ -30,9 +30,7 @@ export function EncryptionPanel({
     text: t('rotateText'),
     confirm: t('rotate'),
     command: 'swarm network rotate-keys',
-    act: async () => {
-      await syncedCall('rotateNetworkKeys', {});
-    },
+    act: () => syncedCall('rotateNetworkKeys', {}),
   }));
   const { encryptNetworks = false, networkKeyGeneration = 0 } = cluster;
   const encrypted = networks.filter(({ spec }) => isEncryptedNetwork(spec.driverOpts)).length;

@@ -8,11 +8,10 @@ import { useMutation } from '../../api/use-request.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
-import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
 
 /** Number of trailing key characters that the user retypes to confirm that the key was saved. */
 const PROOF_LENGTH = 6;
@@ -34,9 +33,7 @@ export function LockDialog({ mode, onClose }: LockDialogProps) {
       command="swarm update --autolock=false"
       confirm={t('lockVerbs.off')}
       onClose={onClose}
-      act={async () => {
-        await call('patchCluster', { body: { autoLockManagers: false } });
-      }}
+      act={() => call('patchCluster', { body: { autoLockManagers: false } })}
     />
   );
 }
@@ -50,13 +47,7 @@ async function fetchUnlockKey(mode: 'on' | 'show' | 'rotate'): Promise<string> {
 }
 
 /** Dialog that shows the unlock key. For a new key, the user must retype its last characters to confirm. */
-function KeyDialog({
-  mode,
-  onClose,
-}: {
-  readonly mode: 'on' | 'show' | 'rotate';
-  readonly onClose: () => void;
-}) {
+function KeyDialog({ mode, onClose }: LockDialogProps & { readonly mode: 'on' | 'show' | 'rotate' }) {
   const t = useTranslations('cluster');
   const [key, setKey] = useState<string>();
   const [proof, setProof] = useState('');
@@ -65,16 +56,13 @@ function KeyDialog({
   });
   if (key === undefined) {
     return (
-      <ConfirmDialog
+      <ActionDialog
         title={t(`lockTitles.${mode}`)}
         description={t(`lockTexts.${mode}`)}
         confirm={t(`lockVerbs.${mode}`)}
-        busy={action.isBusy}
-        onConfirm={() => void action.run()}
+        action={action}
         onClose={onClose}
-      >
-        <InlineProblem error={action.error} />
-      </ConfirmDialog>
+      />
     );
   }
   const isConfirmed = mode === 'show' || proof.trim() === key.slice(-PROOF_LENGTH);

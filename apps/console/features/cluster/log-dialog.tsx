@@ -23,6 +23,7 @@ export function LogDialog({
   const invalid = invalidLogFields(form);
   const patch = logPatch(base, form);
   const field = (name: 'options' | 'period' | 'size') => ({
+    path: { options: 'options', period: 'periodMs', size: 'maxBytes' }[name],
     label: t(`labels.${name}`),
     hint: t(`hints.${name}`),
     error: invalid.includes(name) ? t(`errors.${name}`) : undefined,
@@ -31,13 +32,7 @@ export function LogDialog({
     onChange: (text: string) => setForm({ ...form, [name]: text }),
   });
   return (
-    <SettingsDialog
-      title={t('dialog')}
-      patch={patch}
-      isUnchanged={Object.keys(patch).length === 0}
-      invalidCount={invalid.length}
-      onClose={onClose}
-    >
+    <SettingsDialog title={t('dialog')} patch={patch} invalidCount={invalid.length} onClose={onClose}>
       <SelectField
         label={t('labels.driver')}
         hint={t('hints.driver')}

@@ -2,7 +2,7 @@ import type { ClusterView } from '@skep/contract';
 import { formatBytes, parseBytes, parseDurationMs } from '@skep/kernel/units';
 import { DEFAULT_LOG_RETENTION } from '@skep/model/defaults';
 
-import { durationInput } from './duration-input.ts';
+import { durationInput } from '../../edit/changes/value-text.ts';
 
 export type LogFields = Pick<ClusterView, 'logDriver' | 'logRetention'>;
 

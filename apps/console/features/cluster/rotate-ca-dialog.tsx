@@ -1,11 +1,10 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextAreaField } from '../../ui/controls/field.tsx';
+import { useForm } from '../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 
@@ -14,8 +13,8 @@ const FIELDS = ['certificatePem', 'keyPem', 'externalUrls'] as const;
 /** Dialog that starts a CA rotation. It saves no draft, because the key is a secret. */
 export function RotateCaDialog({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('cluster.rotation');
-  const [texts, setTexts] = useState({ certificatePem: '', keyPem: '', externalUrls: '' });
-  const action = useMutation(async () => {
+  const { form: texts, field: bind } = useForm({ certificatePem: '', keyPem: '', externalUrls: '' });
+  const action = async () => {
     const { certificatePem, keyPem } = texts;
     const externalUrls = texts.externalUrls.split(/\s+/).filter(Boolean);
     await call('rotateCa', {
@@ -25,8 +24,7 @@ export function RotateCaDialog({ onClose }: { readonly onClose: () => void }) {
         ...(externalUrls.length === 0 ? {} : { externalUrls }),
       },
     });
-    onClose();
-  });
+  };
   const isGenerated = FIELDS.every((field) => texts[field] === '');
   return (
     <ActionDialog
@@ -45,8 +43,7 @@ export function RotateCaDialog({ onClose }: { readonly onClose: () => void }) {
           label={t(`labels.${field}`)}
           hint={t(`hints.${field}`)}
           rows={2}
-          value={texts[field]}
-          onChange={(text) => setTexts({ ...texts, [field]: text })}
+          {...bind(field)}
         />
       ))}
     </ActionDialog>

@@ -6,7 +6,6 @@ import { useTranslations } from 'use-intl';
 import type { SecondFactorPolicy } from '@skep/model/second-factor';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -22,11 +21,10 @@ export function PolicyDialog({
 }) {
   const t = useTranslations('secondFactor');
   const [policy, setPolicy] = useState(current);
-  const action = useMutation(async () => {
+  const action = async () => {
     // The change can end this session, so the live state may not get it before the next sign-in.
     await call('patchCluster', { body: { requireSecondFactor: policy } });
-    onClose();
-  });
+  };
   return (
     <ActionDialog
       title={t('title')}

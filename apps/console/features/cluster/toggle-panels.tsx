@@ -42,9 +42,7 @@ export function TogglePanel({ setting, t, isEnabled, state, actions, children }:
     text: enable ? t('enabledText') : t('disabledText'),
     confirm: enable ? t('enable') : t('disable'),
     command: `swarm update ${FLAGS[setting]}=${String(enable)}`,
-    act: async () => {
-      await syncedCall('patchCluster', { body: { [setting]: enable } });
-    },
+    act: () => syncedCall('patchCluster', { body: { [setting]: enable } }),
   }));
   return (
     <Panel title={t('title')} isSpaced>
@@ -62,37 +60,40 @@ export function TogglePanel({ setting, t, isEnabled, state, actions, children }:
   );
 }
 
-/** The setting that hides environment values, command lines and config contents from viewers and operators. */
-export function ValueMasking({ cluster }: { readonly cluster: Pick<ClusterView, 'maskSensitiveValues'> }) {
-  const t = useTranslations('settings.masking');
-  const isEnabled = cluster.maskSensitiveValues === true;
-  const state: TogglePanelProps['state'] = isEnabled
-    ? { family: 'ok', glyph: 'complete', label: 'masking.enabled' }
-    : { family: 'warn', glyph: 'attention', label: 'masking.disabled' };
-  return <TogglePanel setting="maskSensitiveValues" t={t} isEnabled={isEnabled} state={state} />;
+const OK = { family: 'ok', glyph: 'complete' } as const;
+const RISKY = { family: 'warn', glyph: 'attention' } as const;
+
+/** The sections of the messages and the states of the settings that need nothing else. */
+const TOGGLES = {
+  maskSensitiveValues: ['masking', 'masking', RISKY],
+  publishIpv6: ['ipv6Ports', 'ipv6Ports', OK],
+  portReadiness: ['portReadiness', 'releaseDefault', RISKY],
+  startFirst: ['startFirst', 'releaseDefault', RISKY],
+  pinDigests: ['pinDigests', 'releaseDefault', RISKY],
+  strictNodeAddresses: ['strictNodeAddresses', 'releaseDefault', RISKY],
+} as const;
+
+interface TogglesProps {
+  readonly settings: readonly (keyof typeof TOGGLES)[];
+  readonly cluster: ClusterView;
 }
 
-/** The setting that opens the published ports of services on the nodes' IPv6 addresses. */
-export function Ipv6Ports({ cluster }: { readonly cluster: Pick<ClusterView, 'publishIpv6'> }) {
-  const t = useTranslations('settings.ipv6Ports');
-  const isEnabled = cluster.publishIpv6 === true;
-  const label = isEnabled ? 'ipv6Ports.enabled' : 'ipv6Ports.disabled';
-  return (
-    <TogglePanel
-      setting="publishIpv6"
-      t={t}
-      isEnabled={isEnabled}
-      state={{ family: 'ok', glyph: 'complete', label }}
-    />
-  );
+export function Toggles({ settings, cluster }: TogglesProps) {
+  const t = useTranslations('settings');
+  return settings.map((setting) => {
+    const [section, label, off] = TOGGLES[setting];
+    const isEnabled = cluster[setting] === true;
+    const state = isEnabled
+      ? ({ ...OK, label: `${label}.enabled` } as const)
+      : ({ ...off, label: `${label}.disabled` } as const);
+    return (
+      <TogglePanel key={setting} t={(key) => t(`${section}.${key}`)} {...{ setting, isEnabled, state }} />
+    );
+  });
 }
 
 /** The setting that lets a task start without its data while the node of its volume is unavailable. */
-export function VolumeFailover({
-  cluster,
-}: {
-  readonly cluster: Pick<ClusterView, 'volumeFailover' | 'recovery'>;
-}) {
+export function VolumeFailover({ cluster }: Pick<TogglesProps, 'cluster'>) {
   const t = useTranslations('storage.failover');
   // Clusters created by 0.1.0 and 0.2.0 have no value, which means enabled.
   const isEnabled = cluster.volumeFailover ?? true;
@@ -104,28 +105,4 @@ export function VolumeFailover({
       {isEnabled && cluster.recovery !== undefined ? <p>{t('suspended')}</p> : null}
     </TogglePanel>
   );
-}
-
-const SAFER_DEFAULTS = ['portReadiness', 'startFirst', 'pinDigests', 'strictNodeAddresses'] as const;
-
-/** The safer defaults of a new cluster. They are off in an upgraded cluster. */
-export function SaferDefaults({
-  cluster,
-}: {
-  readonly cluster: Pick<ClusterView, (typeof SAFER_DEFAULTS)[number]>;
-}) {
-  const t = useTranslations('settings');
-  return SAFER_DEFAULTS.map((setting) => (
-    <TogglePanel
-      key={setting}
-      setting={setting}
-      t={(key) => t(`${setting}.${key}`)}
-      isEnabled={cluster[setting] === true}
-      state={
-        cluster[setting] === true
-          ? { family: 'ok', glyph: 'complete', label: 'releaseDefault.enabled' }
-          : { family: 'warn', glyph: 'attention', label: 'releaseDefault.disabled' }
-      }
-    />
-  ));
 }

@@ -1,7 +1,7 @@
 'use client';
 
 import { CircleStop, Ellipsis, Play, RotateCw, SquareTerminal, Trash2 } from 'lucide-react';
-import { createContext, useContext, useMemo, useState, type ReactNode } from 'react';
+import { createContext, useContext, useMemo, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ContainerView } from '@skep/contract';
@@ -9,15 +9,33 @@ import type { ContainerView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { sendDockRequest } from '../../components/dock/dock-requests.ts';
-import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
+import { PageActions } from '../../ui/layout/page-actions.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import type { ContainerAction } from './container-dialog.tsx';
 import { isUp, shellNameOf } from './container-state.ts';
 
-const ContainerDialog = lazyDialog(async () => (await import('./container-dialog.tsx')).ContainerDialog);
+/** Container actions that need confirmation. Starting does not. */
+type ContainerAction = 'stop' | 'restart' | 'remove';
+
+async function runAction(verb: ContainerAction, container: ContainerView): Promise<void> {
+  const params = { container: container.id };
+  const query = { node: container.nodeId };
+  if (verb === 'remove') {
+    await call('removeContainer', { params, query: isUp(container) ? { ...query, force: true } : query });
+  } else {
+    await call(verb === 'stop' ? 'stopContainer' : 'restartContainer', { params, query });
+  }
+}
+
+function commandOf(verb: ContainerAction, container: ContainerView): string {
+  const { name } = container;
+  return verb === 'remove'
+    ? `swarm container rm ${isUp(container) ? '--force ' : ''}${name}`
+    : `docker ${verb} ${name}`;
+}
 
 interface Actions {
   readonly confirm: (verb: ContainerAction, container: ContainerView) => void;
@@ -33,33 +51,29 @@ interface ContainerActionsProps {
 }
 
 export function ContainerActions({ onDone, children }: ContainerActionsProps) {
-  const [dialog, setDialog] = useState<{
-    readonly verb: ContainerAction;
-    readonly container: ContainerView;
-  }>();
+  const t = useTranslations('containers');
+  const { open, dialog } = useConfirmation((verb: ContainerAction, container: ContainerView) => ({
+    title: t(`confirmTitle.${verb}`, { name: container.name, node: container.node }),
+    text: verb === 'remove' && isUp(container) ? t('explain.removeRunning') : t(`explain.${verb}`),
+    // The command must run on the container's node.
+    command: `${commandOf(verb, container)}   # ${container.node}`,
+    confirm: t(`verbs.${verb}`),
+    act: () => runAction(verb, container).then(() => onDone(verb)),
+  }));
   const startMutation = useMutation(async ({ id, nodeId }: ContainerView) => {
     await call('startContainer', { params: { container: id }, query: { node: nodeId } });
     onDone('start');
   });
   const { run } = startMutation;
   const actions = useMemo<Actions>(
-    () => ({
-      confirm: (verb, container) => setDialog({ verb, container }),
-      start: (container) => void run(container),
-    }),
-    [run],
+    () => ({ confirm: open, start: (container) => void run(container) }),
+    [open, run],
   );
   return (
     <ActionsContext value={actions}>
       <InlineProblem error={startMutation.error} padding="px-4 pt-4 sm:px-6" />
       {children}
-      {dialog === undefined ? null : (
-        <ContainerDialog
-          {...dialog}
-          onClose={() => setDialog(undefined)}
-          onDone={() => onDone(dialog.verb)}
-        />
-      )}
+      {dialog}
     </ActionsContext>
   );
 }
@@ -110,54 +124,55 @@ export function ContainerMenu({ container, isPlain = false }: ContainerMenuProps
   const isRunning = isUp(container);
   const icon = isRunning ? <CircleStop size={14} /> : <Play size={14} />;
   const toggle = () => (isRunning ? confirm('stop', container) : start(container));
+  const entries = [
+    {
+      key: 'shell',
+      label: t('shell'),
+      icon: <SquareTerminal size={14} />,
+      shortcut: 'x',
+      blocked: shell.blockedOf(container),
+      onSelect: () => shell.open(container),
+    },
+    {
+      key: 'restart',
+      label: t('verbs.restart'),
+      icon: <RotateCw size={14} />,
+      shortcut: 'r',
+      blocked,
+      onSelect: () => confirm('restart', container),
+    },
+    'line',
+    {
+      key: 'remove',
+      label: t('verbs.remove'),
+      icon: <Trash2 size={14} />,
+      tone: 'danger',
+      blocked,
+      onSelect: () => confirm('remove', container),
+    },
+  ] as const;
+  if (isPlain) {
+    const primary = {
+      key: 'toggle',
+      label: t(isRunning ? 'verbs.stop' : 'start'),
+      icon,
+      blocked,
+      onSelect: toggle,
+    };
+    return <PageActions label={t('actionsOn', { name })} primary={primary} entries={entries} />;
+  }
   return (
     <>
-      {isPlain ? (
-        <Button icon={icon} blocked={blocked} onClick={toggle}>
-          {isRunning ? t('verbs.stop') : t('start')}
-        </Button>
-      ) : (
-        <IconButton
-          label={isRunning ? t('stopOf', { name }) : t('startOf', { name })}
-          blocked={blocked}
-          onClick={toggle}
-        >
-          {icon}
-        </IconButton>
-      )}
+      <IconButton label={t(isRunning ? 'stopOf' : 'startOf', { name })} blocked={blocked} onClick={toggle}>
+        {icon}
+      </IconButton>
       <Menu
         trigger={
-          <IconButton label={t('actionsOn', { name })} tone={isPlain ? 'plain' : 'ghost'}>
+          <IconButton label={t('actionsOn', { name })}>
             <Ellipsis size={16} />
           </IconButton>
         }
-        entries={[
-          {
-            key: 'shell',
-            label: t('shell'),
-            icon: <SquareTerminal size={14} />,
-            shortcut: 'x',
-            blocked: shell.blockedOf(container),
-            onSelect: () => shell.open(container),
-          },
-          {
-            key: 'restart',
-            label: t('verbs.restart'),
-            icon: <RotateCw size={14} />,
-            shortcut: 'r',
-            blocked,
-            onSelect: () => confirm('restart', container),
-          },
-          'line',
-          {
-            key: 'remove',
-            label: t('verbs.remove'),
-            icon: <Trash2 size={14} />,
-            tone: 'danger',
-            blocked,
-            onSelect: () => confirm('remove', container),
-          },
-        ]}
+        entries={entries}
       />
     </>
   );

@@ -26,7 +26,7 @@ interface TruncatedFile {
 /** Button that exports the filtered audit log as NDJSON, newest first. A large log is split into several files. */
 export function AuditExport() {
   const t = useTranslations('history');
-  const { facts } = useAuditFormatter();
+  const { facts } = useAuditFormatter([]);
   const [truncated, setTruncated] = useState<TruncatedFile>();
   const action = useMutation(async (previous: TruncatedFile | undefined) => {
     const filter = previous?.filter ?? new URLSearchParams(window.location.search).get('q') ?? '';

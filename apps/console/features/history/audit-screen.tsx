@@ -120,7 +120,7 @@ function useColumns(formatter: AuditFormatter): readonly Column<AuditEntry>[] {
         width: '190px',
         cell: (entry) => (
           <span className="whitespace-nowrap" title={entry.actor.name}>
-            {actorName(entry)}
+            {formatter.named(actorName(entry))}
           </span>
         ),
       },
@@ -133,7 +133,9 @@ function useColumns(formatter: AuditFormatter): readonly Column<AuditEntry>[] {
       {
         key: 'target',
         header: t('target'),
-        cell: (entry) => <span className="font-medium">{entry.target.name ?? entry.target.id ?? ''}</span>,
+        cell: (entry) => (
+          <span className="font-medium">{entry.target.name ?? formatter.named(entry.target.id)}</span>
+        ),
       },
       {
         key: 'from',
@@ -142,7 +144,7 @@ function useColumns(formatter: AuditFormatter): readonly Column<AuditEntry>[] {
         hideBelow: 'xl',
         cell: (entry) => (
           <span className="whitespace-nowrap text-muted">
-            <code>{entry.actor.from}</code> {t(`via.${entry.actor.via}`)}
+            <code>{formatter.named(entry.actor.from)}</code> {t(`via.${entry.actor.via}`)}
           </span>
         ),
       },
@@ -153,8 +155,6 @@ function useColumns(formatter: AuditFormatter): readonly Column<AuditEntry>[] {
 
 function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
   const t = useTranslations('history');
-  const formatter = useAuditFormatter();
-
   const [reverted, setReverted] = useState<AuditEntry>();
   const [inspected, setInspected] = useState<AuditEntry>();
   const buttons = (entry: AuditEntry) => (
@@ -174,8 +174,9 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
     setOlder([...older, ...page.items]);
     setNext(page.next);
   });
-  const columns = useColumns(formatter);
   const all = useMemo(() => [...first.items, ...older], [first.items, older]);
+  const formatter = useAuditFormatter(all);
+  const columns = useColumns(formatter);
   const list = useTextFilter(all, formatter.facts);
   const revertible = reverted === undefined ? undefined : revertibleOf(reverted);
   return (
@@ -209,7 +210,7 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
               <p className="font-medium">{entry.target.name ?? ''}</p>
               <p className="text-xs break-words text-muted empty:hidden">{formatter.detail(entry)}</p>
               <p className="flex justify-between text-xs text-muted">
-                <span>{actorName(entry)}</span>
+                <span>{formatter.named(actorName(entry))}</span>
                 <RelTime atMs={entry.atMs} />
               </p>
               <div className="-ml-2.5 flex items-center">{buttons(entry)}</div>
@@ -225,7 +226,7 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
         </div>
       )}
       {inspected === undefined ? null : (
-        <EntryDialog entry={inspected} onClose={() => setInspected(undefined)} />
+        <EntryDialog formatter={formatter} entry={inspected} onClose={() => setInspected(undefined)} />
       )}
       {reverted === undefined || revertible === undefined || revertible.kind === 'stack' ? null : (
         <RevertDialog

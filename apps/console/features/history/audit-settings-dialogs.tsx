@@ -6,7 +6,6 @@ import { useTranslations } from 'use-intl';
 import type { AuditDestinationView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextAreaField, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
@@ -20,11 +19,10 @@ export function RetentionDialog({ days, onSaved, onClose }: Callbacks & { readon
   const [text, setText] = useState(String(days ?? ''));
   const retentionDays = text === '' ? null : Number(text);
   const isShorter = retentionDays !== null && retentionDays < (days ?? Infinity);
-  const action = useMutation(async () => {
+  const action = async () => {
     await call('putAuditSettings', { body: { retentionDays } });
     onSaved();
-    onClose();
-  });
+  };
   return (
     <ActionDialog
       isForm
@@ -65,12 +63,11 @@ export function DestinationDialog({ destination, names, onSaved, onClose }: Dest
   const [signingKey, setSigningKey] = useState('');
   const [caPem, setCaPem] = useState(destination?.caPem ?? '');
   const [isWebhook, hasTls] = [/^https?:/.test(url), /^(?:tls|https):/.test(url)];
-  const action = useMutation(async () => {
+  const action = async () => {
     const body = { url, ...(isWebhook && { signingKey }), ...(hasTls && caPem.trim() !== '' && { caPem }) };
     await call('putAuditDestination', { params: { destination: name }, body });
     onSaved();
-    onClose();
-  });
+  };
   const taken = destination === undefined && names.includes(name) ? t('nameTaken') : undefined;
   return (
     <ActionDialog

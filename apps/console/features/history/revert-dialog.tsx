@@ -1,20 +1,19 @@
 'use client';
 
-import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Plan, ServiceRevisionView } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
 import { call, useSyncedCall } from '../../api/call.ts';
-import { useMutation, useQuery, type Mutation } from '../../api/use-request.ts';
+import { useQuery } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { useChangeText } from '../../components/changes/use-change-text.ts';
 import { diffPatch } from '../../edit/changes/patch.ts';
 import { revertChange, type Change } from '../../edit/changes/revert.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, type ServiceRow } from '../../live/rows.ts';
-import { Button } from '../../ui/controls/button.tsx';
-import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { ActionDialog, type ActionDialogProps } from '../../ui/dialogs/action-dialog.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -86,7 +85,7 @@ function ServiceRevert({ id, logIndex, name, onClose }: PartProps<'service'>) {
     return <ServicePlan service={service} change={changeQuery.data.change} name={name} onClose={onClose} />;
   }
   return (
-    <RevertFrame name={name} onClose={onClose}>
+    <RevertFrame name={name} onClose={onClose} action={() => Promise.resolve()} blocked={t('revertNothing')}>
       {service === undefined ? <p>{t('revertGone', { name })}</p> : null}
       {service !== undefined && changeQuery.data !== undefined ? <p>{t('revertUnknown')}</p> : null}
       {changeQuery.isLoading ? <Loading rows={3} /> : null}
@@ -105,6 +104,7 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
   const p = useTranslations('plan');
   const syncedCall = useSyncedCall();
   const blocked = useBlocked('service.write');
+  const changeText = useChangeText();
   const { value, kept } = revertChange(change, service.spec);
   const spec = value as ServiceSpec;
   const patch = diffPatch(service.spec, spec);
@@ -112,14 +112,12 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
   const plan = useQuery<Plan>(isEmpty ? undefined : `${service.id} ${String(service.version)}`, (signal) =>
     call('createPlan', { body: { kind: 'service', service: service.id, spec }, signal }),
   );
-  const action = useMutation(async () => {
-    await syncedCall('patchService', {
+  const action = () =>
+    syncedCall('patchService', {
       params: { service: service.id },
       query: { version: service.version },
       body: patch,
     });
-    onClose();
-  });
   const isRejected = plan.error !== undefined || (plan.data?.blockers.length ?? 0) > 0;
   const reason = isEmpty
     ? t('revertNothing')
@@ -131,9 +129,11 @@ function ServicePlan({ service, change, name, onClose }: ServicePlanProps) {
   return (
     <RevertFrame name={name} onClose={onClose} action={action} blocked={blocked ?? reason}>
       {isEmpty ? <p>{t('revertNothing')}</p> : null}
-      {kept.length === 0 ? null : <p>{t('revertSkipped', { fields: kept.join(', ') })}</p>}
+      {kept.length === 0 ? null : (
+        <p>{t('revertSkipped', { fields: kept.map((path) => changeText({ path }).label).join(', ') })}</p>
+      )}
       {isEmpty || plan.data === undefined ? null : <PlanPanel plan={plan.data} />}
-      <InlineProblem error={plan.error ?? action.error} />
+      <InlineProblem error={plan.error} />
     </RevertFrame>
   );
 }
@@ -145,14 +145,12 @@ function NodeRevert({ id, before, after, name, onClose }: PartProps<'node'>) {
   const nodes = useRows('nodes');
   const node = nodes.find((each) => each.id === id);
   const inverse = inverseOf({ kind: 'availability', id, before, after }, { services: [], nodes });
-  const action = useMutation(async () => {
-    await syncedCall('patchNode', {
+  const action = () =>
+    syncedCall('patchNode', {
       params: { node: id },
       query: node === undefined ? {} : { version: node.version },
       body: { availability: before },
     });
-    onClose();
-  });
   const displayName = node === undefined ? name : nodeName(node);
   const text =
     inverse.act !== 'nothing'
@@ -166,39 +164,23 @@ function NodeRevert({ id, before, after, name, onClose }: PartProps<'node'>) {
       blocked={blocked ?? (inverse.act === 'nothing' ? text : undefined)}
     >
       <p>{text}</p>
-      <InlineProblem error={action.error} />
     </RevertFrame>
   );
 }
 
-interface RevertFrameProps extends Omit<RevertDialogProps, 'revertible'> {
-  /** Absent while there is no change to revert. */
-  readonly action?: Mutation<[], void>;
-  readonly blocked?: string | undefined;
-  readonly children: ReactNode;
-}
+type RevertFrameProps = Pick<ActionDialogProps, 'action' | 'blocked' | 'children' | 'onClose'> & {
+  readonly name: string;
+};
 
-function RevertFrame({ name, onClose, action, blocked, children }: RevertFrameProps) {
+function RevertFrame({ name, ...dialog }: RevertFrameProps) {
   const t = useTranslations('history');
-  const c = useTranslations('common');
   return (
-    <Dialog
+    <ActionDialog
+      {...dialog}
       width="wide"
-      onClose={onClose}
       title={t('revertTitle', { name })}
       description={t('revertText')}
-      footer={
-        <>
-          <Button onClick={onClose}>{c('cancel')}</Button>
-          {action === undefined ? null : (
-            <Button tone="primary" busy={action.isBusy} blocked={blocked} onClick={() => void action.run()}>
-              {t('revert')}
-            </Button>
-          )}
-        </>
-      }
-    >
-      <div className="space-y-4">{children}</div>
-    </Dialog>
+      confirm={t('revert')}
+    />
   );
 }

@@ -12,6 +12,7 @@ import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { TextField, Checkbox } from '../../ui/controls/field.tsx';
+import { ServerText } from '../../ui/controls/problem-scope.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
@@ -144,7 +145,11 @@ function PullLine({ pull }: { readonly pull: Pull }) {
           </span>
         )}
       </p>
-      {error === undefined ? null : <p className="pl-5 break-words text-bad">{error.message}</p>}
+      {error === undefined ? null : (
+        <p className="pl-5 break-words text-bad">
+          <ServerText text={error.message} />
+        </p>
+      )}
       {isDone || currentBytes === undefined || totalBytes === undefined || totalBytes === 0 ? null : (
         <ShareBar share={currentBytes / totalBytes} isProgress label={status} className="mt-1 ml-5 h-1.5" />
       )}

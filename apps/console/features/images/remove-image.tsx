@@ -7,8 +7,7 @@ import type { ImageView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { NodeFailures } from '../hosts/node-results.tsx';
 import { imageTitle } from './image-title.ts';
 
@@ -37,7 +36,7 @@ export function RemoveImage({ image, onClose, onDone }: RemoveImageProps) {
     }
   });
   return (
-    <ConfirmDialog
+    <ActionDialog
       title={t('removeTitle', { name: imageTitle(image) })}
       description={t('removeText', {
         count: image.nodes.length,
@@ -45,20 +44,16 @@ export function RemoveImage({ image, onClose, onDone }: RemoveImageProps) {
       })}
       confirm={c('remove')}
       tone="danger"
-      busy={action.isBusy}
-      onConfirm={() => void action.run()}
+      action={action}
       onClose={onClose}
     >
-      <div className="space-y-3">
-        <ul className="mono break-all">
-          {(image.tags.length === 0 ? [image.id] : image.tags).map((name) => (
-            <li key={name}>{name}</li>
-          ))}
-        </ul>
-        <p className="text-muted">{image.nodes.map(({ node }) => node).join(', ')}</p>
-        <InlineProblem error={action.error} />
-        <NodeFailures results={results} />
-      </div>
-    </ConfirmDialog>
+      <ul className="mono break-all">
+        {(image.tags.length === 0 ? [image.id] : image.tags).map((name) => (
+          <li key={name}>{name}</li>
+        ))}
+      </ul>
+      <p className="text-muted">{image.nodes.map(({ node }) => node).join(', ')}</p>
+      <NodeFailures results={results} />
+    </ActionDialog>
   );
 }

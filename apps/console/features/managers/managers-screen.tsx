@@ -21,7 +21,7 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { lagOf, logsOf, memberState, quorumStatusOf, type LogStats, type Member } from './manager-state.ts';
 
@@ -181,19 +181,16 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
         note={logLine}
         actions={rowActions}
         card={(member) => (
-          <div className="flex items-center gap-2">
-            <div className="min-w-0 flex-1">
-              <p className="flex flex-wrap items-baseline gap-x-3 text-base">
-                <NodeLink name={member.name} id={member.nodeId} />
-                <StateBadge state={memberState(member, raft)} />
-              </p>
-              <p className="text-xs text-muted">
-                <MemberRole member={member} /> · <Lag member={member} raft={raft} />
-              </p>
-              {logLine(member)}
-            </div>
-            {rowActions(member)}
-          </div>
+          <RowCard actions={rowActions(member)}>
+            <p className="flex flex-wrap items-baseline gap-x-3 text-base">
+              <NodeLink name={member.name} id={member.nodeId} />
+              <StateBadge state={memberState(member, raft)} />
+            </p>
+            <p className="text-xs text-muted">
+              <MemberRole member={member} /> · <Lag member={member} raft={raft} />
+            </p>
+            {logLine(member)}
+          </RowCard>
         )}
       />
       {removal.dialog}

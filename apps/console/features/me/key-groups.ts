@@ -127,7 +127,7 @@ export const KEY_GROUPS: readonly KeyGroup[] = [
   {
     name: 'shells',
     keys: [
-      ['Ctrl Shift Esc', 'leaveShell'],
+      ['Ctrl Shift Enter', 'leaveShell'],
       ['Ctrl Shift C', 'copy'],
     ],
   },

@@ -122,7 +122,7 @@ function Password() {
   });
   return (
     <Panel title={t('password')}>
-      <Form className="space-y-4" onSubmit={() => void action.run()}>
+      <Form className="space-y-4" error={action.error} onSubmit={() => void action.run()}>
         <TextField
           label={t('currentPassword')}
           type="password"

@@ -4,9 +4,9 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useSyncedCall } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
+import { useForm } from '../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
 interface CreateNetworkProps {
@@ -18,62 +18,56 @@ export function CreateNetwork({ onCreated, onClose }: CreateNetworkProps) {
   const t = useTranslations('networks');
   const c = useTranslations('common');
   const syncedCall = useSyncedCall();
-  const [name, setName] = useState('');
-  const [subnet, setSubnet] = useState('');
-  const [isIpv6, setIpv6] = useState(false);
-  const [ipv6Subnet, setIpv6Subnet] = useState('');
-  const [isAttachable, setAttachable] = useState(true);
-  const [isInternal, setInternal] = useState(false);
+  const { form, field, check } = useForm({
+    name: '',
+    subnet: '',
+    ipv6: false,
+    ipv6Subnet: '',
+    attachable: true,
+    internal: false,
+  });
+  const { name, subnet, ipv6, ipv6Subnet, attachable, internal } = form;
   const isEncryptedByDefault = useRows('cluster')[0]?.encryptNetworks === true;
   const [encryptedChoice, setEncrypted] = useState<boolean>();
   const isEncrypted = encryptedChoice ?? isEncryptedByDefault;
-  const action = useMutation(async () => {
-    const subnets = [subnet, isIpv6 ? ipv6Subnet : '']
-      .map((text) => text.trim())
-      .filter((text) => text !== '');
+  const action = async () => {
+    const subnets = [subnet, ipv6 ? ipv6Subnet : ''].map((text) => text.trim()).filter((text) => text !== '');
     const { item } = await syncedCall('createNetwork', {
       body: {
         name: name.trim(),
         driver: 'overlay',
-        ...(isAttachable ? { attachable: true } : {}),
-        ...(isInternal ? { internal: true } : {}),
+        ...(attachable ? { attachable: true } : {}),
+        ...(internal ? { internal: true } : {}),
         ...(isEncrypted || isEncryptedByDefault ? { driverOpts: { encrypted: String(isEncrypted) } } : {}),
-        ...(isIpv6 ? { ipv6: true } : {}),
+        ...(ipv6 ? { ipv6: true } : {}),
         ...(subnets.length === 0 ? {} : { ipam: { configs: subnets.map((one) => ({ subnet: one })) } }),
       },
     });
     onCreated?.({ id: item.id, name: item.spec.name });
-    onClose();
-  });
+  };
   return (
     <ActionDialog isForm title={t('create')} confirm={c('create')} action={action} onClose={onClose}>
-      <TextField label={c('name')} mono autoFocus value={name} onChange={setName} />
+      <TextField label={c('name')} mono autoFocus {...field('name')} />
       <TextField
         label={t('subnet')}
         hint={t('subnetHint')}
         mono
         example="10.80.7.0/24"
-        value={subnet}
-        onChange={setSubnet}
+        {...field('subnet')}
+        path="--subnet"
       />
-      <Checkbox label={t('ipv6')} hint={t('ipv6Hint')} checked={isIpv6} onChange={setIpv6} />
-      {isIpv6 ? (
+      <Checkbox label={t('ipv6')} hint={t('ipv6Hint')} {...check('ipv6')} />
+      {ipv6 ? (
         <TextField
           label={t('ipv6Subnet')}
           hint={t('ipv6SubnetHint')}
           mono
           example="fd00:7::/64"
-          value={ipv6Subnet}
-          onChange={setIpv6Subnet}
+          {...field('ipv6Subnet')}
         />
       ) : null}
-      <Checkbox
-        label={t('attachable')}
-        hint={t('attachableHint')}
-        checked={isAttachable}
-        onChange={setAttachable}
-      />
-      <Checkbox label={t('internal')} hint={t('internalHint')} checked={isInternal} onChange={setInternal} />
+      <Checkbox label={t('attachable')} hint={t('attachableHint')} {...check('attachable')} />
+      <Checkbox label={t('internal')} hint={t('internalHint')} {...check('internal')} />
       <Checkbox
         label={t('encrypted')}
         hint={t('encryptedHint')}

@@ -15,6 +15,7 @@ import { useIsLoaded, useNodeOf, useRows, useThrottledTasks } from '../../live/l
 import { nodeName, taskName, type NetworkRow } from '../../live/rows.ts';
 import { routes, taskHref } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
+import { Button } from '../../ui/controls/button.tsx';
 import { CopyId } from '../../ui/controls/copy.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
@@ -22,6 +23,7 @@ import { Fact, FactsPanel, Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { MembersTable } from './members-table.tsx';
 import { addressesOn, membersOf, publishedPorts, type PublishedPort } from './network-members.ts';
+import { useNetworkRemoval } from './use-network-removal.ts';
 
 const POLL_INTERVAL_MS = 5_000;
 
@@ -60,6 +62,8 @@ export function NetworkScreen() {
   const networks = useRows('networks');
   const found = networks.find((network) => network.spec.name === name || network.id === name);
   const network = useLastKnown(found, name);
+  const removal = useNetworkRemoval();
+  const c = useTranslations('common');
   const crumbs = [{ label: t('title'), href: routes.networks() }];
   if (!isLoaded || network === undefined) {
     return (
@@ -73,7 +77,18 @@ export function NetworkScreen() {
     );
   }
   return (
-    <Page title={network.spec.name} crumbs={crumbs}>
+    <Page
+      title={network.spec.name}
+      crumbs={crumbs}
+      actions={
+        found && (
+          <Button tone="danger" blocked={removal.blockedOf(found)} onClick={() => removal.open(found)}>
+            {c('remove')}
+          </Button>
+        )
+      }
+    >
+      {removal.dialog}
       <NetworkDetails network={network} isGone={found === undefined} />
     </Page>
   );

@@ -6,14 +6,12 @@ import { useTranslations } from 'use-intl';
 
 import { isEncryptedNetwork } from '@skep/model/network-encryption';
 
-import { useSyncedCall } from '../../api/call.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
 import { stackOf, type NetworkRow, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, RemoveButton } from '../../ui/controls/button.tsx';
-import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
@@ -23,6 +21,7 @@ import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isAttached } from './network-members.ts';
+import { useNetworkRemoval } from './use-network-removal.ts';
 
 const CreateNetwork = lazyDialog(async () => (await import('./create-network.tsx')).CreateNetwork);
 
@@ -48,7 +47,6 @@ export function NetworksScreen() {
   const blocked = useBlocked('network.write');
 
   const [isCreating, setCreating] = useState(false);
-  const syncedCall = useSyncedCall();
   const items = useMemo<readonly NetworkItem[]>(
     () =>
       networks
@@ -58,18 +56,11 @@ export function NetworksScreen() {
   );
   const list = useTextFilter(items, fieldsOf);
   const columns = useColumns(networks.some(({ ipam }) => ipam?.some(({ subnet }) => subnet.includes(':'))));
-  const removal = useConfirmation((target: NetworkRow) => ({
-    title: t('removeTitle', { name: target.spec.name }),
-    text: t('removeText'),
-    command: `swarm network rm ${target.spec.name}`,
-    act: async () => {
-      await syncedCall('removeNetwork', { params: { network: target.id } });
-    },
-  }));
-  const rowActions = ({ network, users }: NetworkItem) => (
+  const removal = useNetworkRemoval();
+  const rowActions = ({ network }: NetworkItem) => (
     <RemoveButton
       label={t('removeOf', { name: network.spec.name })}
-      blocked={blocked ?? (users.length > 0 ? t('inUse', { count: users.length }) : undefined)}
+      blocked={removal.blockedOf(network)}
       onClick={() => removal.open(network)}
     />
   );

@@ -90,6 +90,7 @@ export function DrainDialog({ node, onClose }: DrainDialogProps) {
       }
     >
       <div className="space-y-4">
+        {node.manager === undefined ? null : <p className="text-muted">{t('drainManager')}</p>}
         {isLoading ? <Loading rows={3} /> : null}
         {data === undefined ? null : <DrainImpact node={node} volumes={data} />}
         {canMove ? (

@@ -4,7 +4,6 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useSyncedCall } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { Checkbox } from '../../ui/controls/field.tsx';
@@ -24,12 +23,10 @@ export function FailoverDialog({ verb, node, onClose }: FailoverDialogProps) {
   const nodes = useRows('nodes');
   const [isConfirmed, setConfirmed] = useState(false);
   const poweredOff = verb === 'poweredOff';
-  const action = useMutation(async () => {
-    await syncedCall('failOverNodes', {
+  const action = () =>
+    syncedCall('failOverNodes', {
       body: node === undefined ? { all: true } : { nodes: [node.id], poweredOff },
     });
-    onClose();
-  });
   return (
     <ActionDialog
       title={node === undefined ? t('failOverAllTitle') : t(`dialog.${verb}`, { name: nodeName(node) })}

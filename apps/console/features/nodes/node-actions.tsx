@@ -8,6 +8,7 @@ import {
   PauseCircle,
   PlayCircle,
   PowerOff,
+  ScrollText,
   Shuffle,
   Trash2,
   Waves,
@@ -28,8 +29,10 @@ import { isHeldNode } from '@skep/reasons';
 
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
+import { useNavigate } from '../../ui/browser/navigate.tsx';
 import { replaceQuery } from '../../ui/browser/query-state.ts';
-import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { PageActions } from '../../ui/layout/page-actions.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import type { NodeAction } from './node-dialog.tsx';
@@ -90,31 +93,8 @@ export function RoleName({ node }: { readonly node: NodeRow }) {
   );
 }
 
-export function NodeActionButton({ node }: { readonly node: NodeRow }) {
-  const t = useTranslations('nodes');
-  const openDialog = useContext(OpenDialogContext);
-  const operate = useBlocked('node.operate');
-  const verb = node.spec.availability === 'active' ? 'drain' : 'active';
-  return (
-    <Button
-      icon={
-        verb === 'drain' ? (
-          <Waves size={14} strokeWidth={1.75} />
-        ) : (
-          <PlayCircle size={14} strokeWidth={1.75} />
-        )
-      }
-      blocked={operate}
-      onClick={() => {
-        openDialog(verb, node);
-      }}
-    >
-      {t(`verbs.${verb}`)}
-    </Button>
-  );
-}
-
-export function NodeMenu({ node, isPlain = false }: { readonly node: NodeRow; readonly isPlain?: boolean }) {
+/** Returns the actions on a node. The first is the most common one. */
+function useNodeEntries(node: NodeRow) {
   const t = useTranslations('nodes');
   const openDialog = useContext(OpenDialogContext);
   const operate = useBlocked('node.operate');
@@ -131,28 +111,53 @@ export function NodeMenu({ node, isPlain = false }: { readonly node: NodeRow; re
       openDialog(verb, node);
     },
   });
+  return [
+    availability === 'active'
+      ? entry('drain', <Waves size={14} />, operate)
+      : entry('active', <PlayCircle size={14} />, operate),
+    ...(availability === 'active' ? [entry('pause', <PauseCircle size={14} />, operate)] : []),
+    role === 'worker'
+      ? entry('promote', <ArrowUp size={14} />, write)
+      : entry('demote', <ArrowDown size={14} />, write),
+    ...(state === 'disconnected' || isHeldNode(node)
+      ? [entry('failover', <Shuffle size={14} />, operate)]
+      : []),
+    'line',
+    ...(state === 'down' && !isPoweredOff ? [entry('poweredOff', <PowerOff size={14} />, write)] : []),
+    entry('remove', <Trash2 size={14} />, write),
+  ] as const;
+}
+
+export function NodeMenu({ node }: { readonly node: NodeRow }) {
+  const t = useTranslations('nodes');
   return (
     <Menu
       heading={nodeName(node)}
       trigger={
-        <IconButton label={t('actionsOf', { name: nodeName(node) })} tone={isPlain ? 'plain' : 'ghost'}>
+        <IconButton label={t('actionsOf', { name: nodeName(node) })}>
           <Ellipsis size={16} />
         </IconButton>
       }
-      entries={[
-        ...(availability === 'active'
-          ? [entry('drain', <Waves size={14} />, operate), entry('pause', <PauseCircle size={14} />, operate)]
-          : [entry('active', <PlayCircle size={14} />, operate)]),
-        role === 'worker'
-          ? entry('promote', <ArrowUp size={14} />, write)
-          : entry('demote', <ArrowDown size={14} />, write),
-        ...(state === 'disconnected' || isHeldNode(node)
-          ? [entry('failover', <Shuffle size={14} />, operate)]
-          : []),
-        'line' as const,
-        ...(state === 'down' && !isPoweredOff ? [entry('poweredOff', <PowerOff size={14} />, write)] : []),
-        entry('remove', <Trash2 size={14} />, write),
-      ]}
+      entries={useNodeEntries(node)}
+    />
+  );
+}
+
+export function NodePageActions({ node, logsHref }: { readonly node: NodeRow; readonly logsHref: string }) {
+  const t = useTranslations();
+  const navigate = useNavigate();
+  const entries = useNodeEntries(node);
+  const logs = {
+    key: 'logs',
+    label: t('task.tabs.logs'),
+    icon: <ScrollText size={14} />,
+    onSelect: () => navigate(logsHref),
+  };
+  return (
+    <PageActions
+      label={t('nodes.actionsOf', { name: nodeName(node) })}
+      primary={entries[0]}
+      entries={[logs, ...entries]}
     />
   );
 }

@@ -3,7 +3,13 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { faultTolerance, faultToleranceWith, faultToleranceWithout, isEnded } from '@skep/reasons';
+import {
+  departureObstacle,
+  faultTolerance,
+  faultToleranceWith,
+  faultToleranceWithout,
+  isEnded,
+} from '@skep/reasons';
 
 import { isNodeLocal } from '@skep/model/volume-storage';
 
@@ -84,14 +90,20 @@ function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
   });
   const current = faultTolerance(nodes);
   const after = verb === 'promote' ? faultToleranceWith(nodes, node) : faultToleranceWithout(nodes, node);
-  const isDown = node.status.state === 'down';
+  const isLeaving = verb === 'remove' || verb === 'demote';
+  const obstacle = isLeaving ? departureObstacle(verb, node, nodes) : undefined;
+  const unreachable = nodes.filter(({ manager }) => manager?.reachability === 'unreachable').map(nodeName);
+  const refusal = obstacle && t(`obstacles.${obstacle}`, { ...after, names: unreachable.join(', ') });
+  const isManager = node.manager !== undefined;
+  const needsForce = verb === 'remove' && (isManager || node.status.state !== 'down');
+  const unforced = needsForce && !isForced ? t(isManager ? 'removeManager' : 'removeNotDown') : undefined;
   return (
     <ActionDialog
       title={t(`dialog.${verb}`, { name })}
       description={t(`explain.${verb}`)}
       confirm={t(`verbs.${verb}`)}
-      tone={verb === 'remove' || verb === 'demote' ? 'danger' : 'primary'}
-      blocked={verb === 'remove' && !isDown && !isForced ? t('removeNotDown') : undefined}
+      tone={isLeaving ? 'danger' : 'primary'}
+      blocked={refusal ?? unforced}
       action={action}
       command={`${COMMANDS[verb](nodeRef(node, nodes))}${isForced ? ' --force' : ''}`}
       onClose={onClose}
@@ -102,17 +114,18 @@ function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
           <RemovedVolumes nodeId={node.id} />
         </>
       ) : null}
-      {verb === 'promote' || verb === 'demote' ? (
-        <p className="figures">
+      {refusal === undefined ? null : <Banner tone="bad">{refusal}</Banner>}
+      {refusal === undefined && (verb === 'promote' || (isLeaving && isManager)) ? (
+        <Banner tone={after.tolerance === 0 ? 'warn' : 'off'}>
           {t('tolerance', {
             before: current.managers,
             after: after.managers,
             mayBefore: current.tolerance,
             mayAfter: after.tolerance,
           })}
-        </p>
+        </Banner>
       ) : null}
-      {verb === 'remove' && !isDown ? (
+      {needsForce && refusal === undefined ? (
         <Checkbox label={t('force')} hint={t('forceHint')} checked={isForced} onChange={setForced} />
       ) : null}
     </ActionDialog>

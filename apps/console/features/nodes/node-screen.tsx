@@ -16,13 +16,12 @@ import { useHealthOf } from '../../live/use-health.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyId } from '../../ui/controls/copy.tsx';
 import { Bytes, Cpus, RelTime, DateTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
 import { Fact, FactsPanel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
-import { NodeActions, NodeMenu, NodeActionButton, RoleName, useLinkedDrain } from './node-actions.tsx';
+import { NodeActions, NodePageActions, RoleName, useLinkedDrain } from './node-actions.tsx';
 import { NodeDiskUsage } from './node-disk-usage.tsx';
 import { NodeLabels } from './node-labels.tsx';
 import { NodeUsageGauges } from './node-usage-gauges.tsx';
@@ -80,7 +79,6 @@ interface NodePageProps {
 
 function NodePage({ node, isGone, tab }: NodePageProps) {
   const t = useTranslations('nodes');
-  const shell = useTranslations('shell');
   const nodes = useRows('nodes');
   const name = nodeName(node);
   const tasks = useTasksOf('node', node.id);
@@ -100,13 +98,7 @@ function NodePage({ node, isGone, tab }: NodePageProps) {
       }
       actions={
         isGone ? null : (
-          <>
-            <LinkButton href={routes.logs({ nodes: nodeRef(node, nodes) })}>
-              {shell('entries.logs')}
-            </LinkButton>
-            <NodeActionButton node={node} />
-            <NodeMenu node={node} isPlain />
-          </>
+          <NodePageActions node={node} logsHref={routes.logs({ nodes: nodeRef(node, nodes) })} />
         )
       }
       tabs={

@@ -28,7 +28,7 @@ import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
-import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { useCan } from '../session/session.tsx';
 import { ClusterGauges } from './cluster-gauges.tsx';
 import { HoldBanner } from './hold-banner.tsx';
@@ -250,20 +250,17 @@ function Nodes() {
           note={noteOf}
           actions={(node) => <NodeMenu node={node} />}
           card={(node) => (
-            <div className="flex items-start gap-2">
-              <div className="min-w-0 flex-1 space-y-1">
-                <div className="flex items-baseline justify-between gap-3">
-                  <NodeLink name={nodeName(node)} id={node.id} className="truncate py-1 text-base" />
-                  <NodeBadge node={node} />
-                </div>
-                {noteOf(node)}
-                <div className="flex items-center justify-between gap-3 text-muted">
-                  <NodeTasks node={node} hasUnit />
-                  <RoleName node={node} />
-                </div>
+            <RowCard actions={<NodeMenu node={node} />}>
+              <div className="flex items-baseline justify-between gap-3">
+                <NodeLink name={nodeName(node)} id={node.id} className="truncate py-1 text-base" />
+                <NodeBadge node={node} />
               </div>
-              <NodeMenu node={node} />
-            </div>
+              {noteOf(node)}
+              <div className="flex items-center justify-between gap-3 text-muted">
+                <NodeTasks node={node} hasUnit />
+                <RoleName node={node} />
+              </div>
+            </RowCard>
           )}
         />
       </ListScreen>

@@ -1,24 +1,15 @@
 'use client';
 
-import { useState } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
 import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
+import { useForm } from '../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
-import {
-  CHANNEL_TYPES,
-  KINDS,
-  SEVERITIES,
-  bodyOf,
-  formOf,
-  firstMissingField,
-  type ChannelForm,
-} from './channel-form.ts';
+import { CHANNEL_TYPES, KINDS, SEVERITIES, bodyOf, formOf, firstMissingField } from './channel-form.ts';
 import { MailFields, WebhookFields } from './destination-fields.tsx';
 
 interface ChannelDialogProps {
@@ -33,13 +24,13 @@ interface ChannelDialogProps {
 export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialogProps) {
   const t = useTranslations('notifications');
   const locale = useLocale();
-  const [form, setForm] = useState(() => formOf(channel, locale === 'fr' ? 'fr' : 'en'));
-  const set = (change: Partial<ChannelForm>) => setForm((old) => ({ ...old, ...change }));
+  const state = useForm(() => formOf(channel, locale === 'fr' ? 'fr' : 'en'));
+  const { form, field, change } = state;
   const name = form.name.trim();
-  const action = useMutation(async () => {
+  const action = async () => {
     await call('putNotificationChannel', { params: { channel: name }, body: bodyOf(form, channel) });
     onSaved();
-  });
+  };
   const missing = firstMissingField(form, channel);
   const isTaken = channel === undefined && names.includes(name);
   const blocked = missing === undefined ? (isTaken ? t('nameTaken') : undefined) : t(missing);
@@ -59,35 +50,32 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
         autoFocus={channel === undefined}
         example="team"
         readOnly={channel !== undefined}
-        value={form.name}
-        onChange={(text) => set({ name: text })}
+        {...field('name')}
+        path="channel"
       />
       <SelectField
         label={t('type')}
-        value={form.form}
+        {...field('form')}
         values={CHANNEL_TYPES}
         name={(each) => t(`types.${each}`)}
-        onChange={(each) => set({ form: each })}
       />
       {form.form === 'email' ? (
-        <MailFields form={form} channel={channel} onChange={setForm} />
+        <MailFields {...state} channel={channel} />
       ) : (
-        <WebhookFields form={form} channel={channel} onChange={setForm} />
+        <WebhookFields {...state} channel={channel} />
       )}
       <SelectField
         label={t('minSeverity')}
         hint={t(`severityHints.${form.minSeverity}`)}
-        value={form.minSeverity}
+        {...field('minSeverity')}
         values={SEVERITIES}
         name={(each) => t(`severities.${each}`)}
-        onChange={(minSeverity) => set({ minSeverity })}
       />
       <SelectField
         label={t('language')}
-        value={form.language}
+        {...field('language')}
         values={['en', 'fr']}
         name={(each) => (each === 'en' ? 'English' : 'Français')}
-        onChange={(language) => set({ language })}
       />
       <fieldset>
         <legend className="mb-1 font-medium">{t('kinds')}</legend>
@@ -95,7 +83,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
           <Checkbox
             label={t('allKinds')}
             checked={form.kinds.length === 0}
-            onChange={() => set({ kinds: [] })}
+            onChange={() => change({ kinds: [] })}
           />
           {KINDS.map((kind) => (
             <Checkbox
@@ -103,7 +91,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
               label={t(`kind.${kind}`)}
               checked={form.kinds.includes(kind)}
               onChange={(isSelected) =>
-                set({
+                change({
                   kinds: KINDS.filter((each) => (each === kind ? isSelected : form.kinds.includes(each))),
                 })
               }
@@ -111,13 +99,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
           ))}
         </div>
       </fieldset>
-      <TextField
-        label={t('stacks')}
-        hint={t('stacksHint')}
-        example="shop, blog"
-        value={form.stacks}
-        onChange={(text) => set({ stacks: text })}
-      />
+      <TextField label={t('stacks')} hint={t('stacksHint')} example="shop, blog" {...field('stacks')} />
     </ActionDialog>
   );
 }

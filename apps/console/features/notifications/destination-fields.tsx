@@ -6,38 +6,30 @@ import type { NotificationChannelView } from '@skep/contract';
 
 import { TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
+import { type FormState } from '../../ui/controls/use-form.ts';
 import { SECURITY_MODES, withSecurity, type ChannelForm } from './channel-form.ts';
 
-interface DestinationProps {
-  readonly form: ChannelForm;
+interface DestinationProps extends FormState<ChannelForm> {
   readonly channel: NotificationChannelView | undefined;
-  readonly onChange: (form: ChannelForm) => void;
 }
 
-type TextKey = Exclude<keyof ChannelForm, 'form' | 'security' | 'minSeverity' | 'language' | 'kinds'>;
-
-/** Returns the props that bind a text input to a form field. */
-function bindText({ form, onChange }: DestinationProps, name: TextKey) {
-  return { value: form[name], onChange: (text: string) => onChange({ ...form, [name]: text }) };
-}
-
-export function WebhookFields(props: DestinationProps) {
+export function WebhookFields({ form, field, channel }: DestinationProps) {
   const t = useTranslations('notifications');
-  const hasStoredSecret = props.channel?.destination.type === 'webhook';
+  const hasStoredSecret = channel?.destination.type === 'webhook';
   return (
     <>
       <TextField
         label={t('url')}
         hint={t(hasStoredSecret ? 'urlUnchangedHint' : 'urlHint')}
-        {...bindText(props, 'url')}
+        {...field('url')}
         mono
         example="https://hooks.example.com/services/…"
       />
-      {props.form.form === 'json' ? (
+      {form.form === 'json' ? (
         <TextField
           label={t('signingKey')}
           hint={t('signingKeyHint')}
-          {...bindText(props, 'signingKey')}
+          {...field('signingKey')}
           type="password"
           autoComplete="new-password"
         />
@@ -46,38 +38,37 @@ export function WebhookFields(props: DestinationProps) {
   );
 }
 
-export function MailFields(props: DestinationProps) {
+export function MailFields({ form, field, change, channel }: DestinationProps) {
   const t = useTranslations('notifications');
-  const { form, channel, onChange } = props;
   const hasStoredSecret = channel?.destination.type === 'email' && channel.destination.username !== undefined;
   return (
     <>
       <div className="grid gap-4 sm:grid-cols-[1fr_80px_120px]">
-        <TextField label={t('host')} {...bindText(props, 'host')} mono example="mail.example.com" />
-        <TextField label={t('port')} {...bindText(props, 'port')} mono inputMode="numeric" />
+        <TextField label={t('host')} {...field('host')} mono example="mail.example.com" />
+        <TextField label={t('port')} {...field('port')} mono inputMode="numeric" />
         <SelectField
           label={t('security')}
           value={form.security}
           values={SECURITY_MODES}
           name={(each) => t(`securityModes.${each}`)}
-          onChange={(security) => onChange(withSecurity(form, security))}
+          onChange={(security) => change(withSecurity(form, security))}
         />
       </div>
       <div className="grid gap-4 sm:grid-cols-2">
-        <TextField label={t('username')} hint={t('usernameHint')} {...bindText(props, 'username')} />
+        <TextField label={t('username')} hint={t('usernameHint')} {...field('username')} />
         <TextField
           label={t('password')}
           hint={hasStoredSecret ? t('passwordUnchangedHint') : undefined}
-          {...bindText(props, 'password')}
+          {...field('password')}
           type="password"
           autoComplete="new-password"
         />
       </div>
-      <TextField label={t('from')} {...bindText(props, 'from')} example="skep@example.com" />
+      <TextField label={t('from')} {...field('from')} example="skep@example.com" />
       <TextField
         label={t('recipients')}
         hint={t('recipientsHint')}
-        {...bindText(props, 'to')}
+        {...field('to')}
         example="ops@example.com"
       />
     </>

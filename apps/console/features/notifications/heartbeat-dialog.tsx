@@ -6,7 +6,6 @@ import { useTranslations } from 'use-intl';
 import type { HeartbeatView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -26,13 +25,12 @@ export function HeartbeatDialog({ heartbeat, onClose, onSaved }: HeartbeatDialog
   const storedMs = heartbeat?.intervalMs ?? 60_000;
   const [url, setUrl] = useState('');
   const [intervalMs, setIntervalMs] = useState(storedMs);
-  const action = useMutation(async () => {
+  const action = async () => {
     // The form has no field for the CA certificate, so the same host keeps it.
     const caPem = URL.parse(url)?.host === heartbeat?.host ? heartbeat?.caPem : undefined;
     await call('putHeartbeat', { body: url === '' ? { intervalMs } : { url, intervalMs, caPem } });
     onSaved();
-    onClose();
-  });
+  };
   return (
     <ActionDialog
       isForm

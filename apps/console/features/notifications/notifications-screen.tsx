@@ -31,8 +31,7 @@ export function NotificationsScreen() {
   const t = useTranslations('notifications');
   const query = useQuery('channels', (signal) => call('listNotificationChannels', { signal }));
   const blocked = useBlocked('cluster.write');
-  const [isAdding, setAdding] = useState(false);
-  const [editing, setEditing] = useState<NotificationChannelView>();
+  const [editing, setEditing] = useState<{ readonly channel?: NotificationChannelView }>();
   const [tested, setTested] = useState<string>();
   const test = useMutation(async (channel: string) => {
     setTested(undefined);
@@ -46,10 +45,6 @@ export function NotificationsScreen() {
   });
   const columns = useColumns();
   const channels = query.data?.items ?? [];
-  const close = () => {
-    setAdding(false);
-    setEditing(undefined);
-  };
   const removal = useConfirmation((target: NotificationChannelView) => ({
     title: t('removeTitle', { name: target.name }),
     text: t('removeText'),
@@ -72,7 +67,7 @@ export function NotificationsScreen() {
       <IconButton
         label={t('editOf', { name: channel.name })}
         blocked={blocked}
-        onClick={() => setEditing(channel)}
+        onClick={() => setEditing({ channel })}
       >
         <Pencil size={14} />
       </IconButton>
@@ -87,7 +82,7 @@ export function NotificationsScreen() {
     <Page
       title={t('title')}
       actions={
-        <Button tone="primary" icon={<Plus size={16} />} blocked={blocked} onClick={() => setAdding(true)}>
+        <Button tone="primary" icon={<Plus size={16} />} blocked={blocked} onClick={() => setEditing({})}>
           {t('add')}
         </Button>
       }
@@ -142,15 +137,12 @@ export function NotificationsScreen() {
         <SilencesPanel />
         <HeartbeatPanel />
       </div>
-      {isAdding || editing !== undefined ? (
+      {editing !== undefined ? (
         <ChannelDialog
-          channel={editing}
+          channel={editing.channel}
           names={channels.map(({ name }) => name)}
-          onClose={close}
-          onSaved={() => {
-            close();
-            query.reload();
-          }}
+          onClose={() => setEditing(undefined)}
+          onSaved={query.reload}
         />
       ) : null}
       {removal.dialog}

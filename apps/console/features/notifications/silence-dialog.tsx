@@ -6,7 +6,6 @@ import { useTranslations } from 'use-intl';
 import type { SilenceMatcher } from '@skep/model';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -33,13 +32,12 @@ export function SilenceDialog({ initial, onClose, onSaved }: SilenceDialogProps)
   const entries = FIELDS.map((key) => [key, fields[key]?.trim() ?? ''] as const).filter(
     ([, text]) => text !== '',
   );
-  const action = useMutation(async () => {
+  const action = async () => {
     const kind = fields.subject === initial?.subject ? initial?.kind : undefined;
     const match = isAll ? { all: true as const } : { kind, ...Object.fromEntries(entries) };
     await call('createSilence', { body: { match, durationMs, reason } });
     onSaved?.();
-    onClose();
-  });
+  };
   const reasonProblem = reason.trim() === '' ? t('reasonMissing') : undefined;
   return (
     <ActionDialog

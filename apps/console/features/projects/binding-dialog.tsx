@@ -6,7 +6,6 @@ import { useTranslations } from 'use-intl';
 import type { RoleBindingView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -17,7 +16,7 @@ const KINDS = ['user', 'group', 'token'] as const;
 interface BindingDialogProps {
   readonly project: string;
   /** Undefined for a new binding. */
-  readonly binding?: RoleBindingView;
+  readonly binding: RoleBindingView | undefined;
   readonly onSaved: () => void;
   readonly onClose: () => void;
 }
@@ -31,11 +30,10 @@ export function BindingDialog({ project, binding, onSaved, onClose }: BindingDia
   const [name, setName] = useState('');
   const [role, setRole] = useState(binding?.role ?? 'viewer');
   const subject = binding?.id ?? name.trim();
-  const action = useMutation(async () => {
+  const action = async () => {
     await call('putRoleBinding', { params: { project, kind, subject }, body: { role } });
     onSaved();
-    onClose();
-  });
+  };
   return (
     <ActionDialog
       isForm

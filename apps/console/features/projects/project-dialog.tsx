@@ -6,7 +6,6 @@ import { useTranslations } from 'use-intl';
 import type { ProjectView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { useSession } from '../session/session.tsx';
@@ -24,14 +23,13 @@ export function ProjectDialog({ project, onClose }: ProjectDialogProps) {
   const { reloadAccess } = useSession();
   const [name, setName] = useState(project?.name ?? '');
   const [text, setText] = useState(project?.description ?? '');
-  const action = useMutation(async () => {
+  const action = async () => {
     const description = text.trim();
     await (project === undefined
       ? call('createProject', { body: { name: name.trim(), ...(description === '' ? {} : { description }) } })
       : call('patchProject', { params: { project: name }, body: { description } }));
     await reloadAccess();
-    onClose();
-  });
+  };
   return (
     <ActionDialog
       isForm

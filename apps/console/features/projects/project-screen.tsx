@@ -13,18 +13,20 @@ import { switchHref } from '../../navigation/project-selection.ts';
 import { routes } from '../../navigation/routes.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { useNavigate } from '../../ui/browser/navigate.tsx';
-import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { Button } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
+import { PageActions } from '../../ui/layout/page-actions.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Fact, FactsPanel } from '../../ui/layout/panel.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
 import { useBlocked, useUnavailable } from '../session/blocked.ts';
-import { useProjects, useSession } from '../session/session.tsx';
+import { useCan, useProjects, useSession } from '../session/session.tsx';
 import { useRoleName } from '../session/use-projects.ts';
 import { QuotaPanel } from './quota-panel.tsx';
 import { RoleBindings } from './role-bindings.tsx';
 import { Shares } from './shares.tsx';
 
+const CreateUser = lazyDialog(async () => (await import('../access/create-user.tsx')).CreateUser);
 const ProjectDialog = lazyDialog(async () => (await import('./project-dialog.tsx')).ProjectDialog);
 
 const inProject = (pathname: string, project: string): string =>
@@ -36,6 +38,7 @@ export function ProjectScreen() {
   const name = useSearchParams().get('name') ?? '';
   const project = useProjects().find((each) => each.name === name);
   const { reloadAccess } = useSession();
+  const [invited, setInvited] = useState(0);
   useEffect(() => {
     void reloadAccess();
   }, [reloadAccess]);
@@ -44,18 +47,22 @@ export function ProjectScreen() {
       title={name === '' ? t('title') : name}
       crumbs={[{ label: t('title'), href: routes.projects() }]}
       width="reading"
-      actions={project === undefined ? undefined : <Actions project={project} />}
+      actions={
+        project === undefined ? undefined : (
+          <Actions project={project} onInvited={() => setInvited(invited + 1)} />
+        )
+      }
     >
       {project === undefined ? (
         <Empty title={t('missing', { name })}>{t('missingText')}</Empty>
       ) : (
-        <Details key={name} project={project} />
+        <Details key={name} project={project} invited={invited} />
       )}
     </Page>
   );
 }
 
-function Actions({ project }: { readonly project: ProjectView }) {
+function Actions({ project, onInvited }: { readonly project: ProjectView; readonly onInvited: () => void }) {
   const t = useTranslations('projects');
   const c = useTranslations('common');
   const { name } = project;
@@ -73,20 +80,47 @@ function Actions({ project }: { readonly project: ProjectView }) {
       navigate(inProject(routes.projects(), selected === name ? DEFAULT_PROJECT : selected));
     },
   }));
+  const [isInviting, setInviting] = useState(false);
+  const invite = {
+    key: 'invite',
+    label: t('invite'),
+    blocked: useBlocked('user.write'),
+    onSelect: () => setInviting(true),
+  };
+  const open = {
+    key: 'open',
+    label: t('open'),
+    onSelect: () => navigate(inProject(routes.overview(), name)),
+  };
+  const remove = {
+    key: 'remove',
+    label: c('remove'),
+    tone: 'danger',
+    blocked,
+    onSelect: () => removal.open(),
+  } as const;
   return (
     <>
-      <LinkButton href={inProject(routes.overview(), name)}>{t('open')}</LinkButton>
-      {name === DEFAULT_PROJECT ? null : (
-        <Button tone="danger" blocked={blocked} onClick={() => removal.open()}>
-          {c('remove')}
-        </Button>
-      )}
+      <PageActions
+        label={c('actions')}
+        primary={useCan('user.write') ? invite : open}
+        entries={[open, invite, 'line', name === DEFAULT_PROJECT ? undefined : remove]}
+      />
+      {isInviting ? (
+        <CreateUser
+          project={name}
+          onClose={() => {
+            setInviting(false);
+            onInvited();
+          }}
+        />
+      ) : null}
       {removal.dialog}
     </>
   );
 }
 
-function Details({ project }: { readonly project: ProjectView }) {
+function Details({ project, invited }: { readonly project: ProjectView; readonly invited: number }) {
   const t = useTranslations('projects');
   const shell = useTranslations('shell');
   const roleName = useRoleName();
@@ -114,7 +148,7 @@ function Details({ project }: { readonly project: ProjectView }) {
       <QuotaPanel project={project.name} />
       {canManage ? (
         <>
-          <RoleBindings project={project.name} />
+          <RoleBindings project={project.name} invited={invited} />
           <Shares project={project.name} />
         </>
       ) : (

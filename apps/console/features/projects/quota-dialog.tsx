@@ -6,7 +6,6 @@ import { useTranslations } from 'use-intl';
 import type { QuotaView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextAreaField, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { FIELD_NAMES, QUOTA_FIELDS, parseField, textOf, withEdits, type QuotaEdits } from './quota-form.ts';
@@ -21,11 +20,10 @@ export function QuotaDialog({ view, onClose, onSaved }: QuotaDialogProps) {
   const t = useTranslations('quota');
   const [edits, setEdits] = useState<QuotaEdits>({});
   const { project, quota, etag } = view;
-  const action = useMutation(async () => {
+  const action = async () => {
     await call('setProjectQuota', { params: { project }, body: { quota: withEdits(quota, edits), etag } });
     onSaved();
-    onClose();
-  });
+  };
   const invalid = FIELD_NAMES.filter((field) => Number.isNaN(parseField(field, edits[field] ?? '')));
   return (
     <ActionDialog

@@ -6,14 +6,13 @@ import { useTranslations } from 'use-intl';
 import type { ProjectRoleView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ROLE_PERMISSIONS, addedPermissions } from './role-permissions.ts';
 
 interface RoleDialogProps {
   /** Undefined for a new role. */
-  readonly role?: ProjectRoleView;
+  readonly role: ProjectRoleView | undefined;
   readonly existing: readonly ProjectRoleView[];
   readonly onSaved: () => void;
   readonly onClose: () => void;
@@ -29,13 +28,12 @@ export function RoleDialog({ role, existing, onSaved, onClose }: RoleDialogProps
   const [text, setText] = useState(role?.description ?? '');
   const [permissions, setPermissions] = useState(() => addedPermissions(role));
   const name = typedName.trim();
-  const action = useMutation(async () => {
+  const action = async () => {
     const description = text.trim();
     const body = { permissions, ...(description === '' ? {} : { description }) };
     await call('putProjectRole', { params: { role: name }, body });
     onSaved();
-    onClose();
-  });
+  };
   // The request would replace that role.
   const taken = role === undefined && existing.some((each) => each.name === name) ? t('taken') : undefined;
   return (

@@ -7,7 +7,6 @@ import type { Share } from '@skep/model';
 import { qualifiedName } from '@skep/model/project-names';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -17,7 +16,7 @@ const KINDS = ['network', 'secret', 'config'] as const;
 interface ShareDialogProps {
   readonly project: string;
   /** Undefined for a new share. */
-  readonly share?: Share;
+  readonly share: Share | undefined;
   readonly existing: readonly Share[];
   readonly onSaved: () => void;
   readonly onClose: () => void;
@@ -33,7 +32,7 @@ export function ShareDialog({ project, share, existing, onSaved, onClose }: Shar
   const [list, setList] = useState(share?.projects.join(', ') ?? '');
   const name = typedName.trim();
   const typed = list.split(/[\s,]+/).filter((each) => each !== '');
-  const action = useMutation(async () => {
+  const action = async () => {
     // Sharing an object again must not take it from the projects that have it.
     const earlier = existing.find((each) => each.kind === kind && each.name === qualifiedName(project, name));
     const projects = [...new Set([...(share === undefined ? (earlier?.projects ?? []) : []), ...typed])];
@@ -42,8 +41,7 @@ export function ShareDialog({ project, share, existing, onSaved, onClose }: Shar
       body: { projects, expected: (share ?? earlier)?.projects ?? [] },
     });
     onSaved();
-    onClose();
-  });
+  };
   const noProjects = typed.length === 0 ? t('projectsMissing') : undefined;
   return (
     <ActionDialog

@@ -3,8 +3,9 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { RegistryLoginView } from '@skep/contract';
+
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { Field, TextField, TextInput } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -16,29 +17,21 @@ interface CredentialsDialogProps {
   /** Initial registry address. */
   readonly scope: string;
   /** Existing credentials cannot move to another registry. */
-  readonly isAddressFixed: boolean;
-  readonly username: string;
-  readonly helper: string;
+  readonly editing: Pick<RegistryLoginView, 'username' | 'helper'> | undefined;
   readonly onClose: () => void;
   readonly onSaved: () => void;
 }
 
 /** Dialog that sets or replaces the cluster's credentials for a registry. */
-export function CredentialsDialog({
-  scope,
-  isAddressFixed,
-  username,
-  helper,
-  onClose,
-  onSaved,
-}: CredentialsDialogProps) {
+export function CredentialsDialog({ scope, editing, onClose, onSaved }: CredentialsDialogProps) {
+  const { username = '', helper = '' } = editing ?? {};
   const t = useTranslations('registries');
   const [address, setAddress] = useState(scope);
   const [method, setMethod] = useState<(typeof METHODS)[number]>(helper === '' ? 'password' : 'helper');
   const [user, setUser] = useState(username);
   const [password, setPassword] = useState('');
   const [program, setProgram] = useState(helper);
-  const action = useMutation(async () => {
+  const action = async () => {
     await call('createRegistryLogin', {
       body: {
         ...parseScope(address),
@@ -48,7 +41,7 @@ export function CredentialsDialog({
       },
     });
     onSaved();
-  });
+  };
   const missing =
     address.trim() === ''
       ? t('addressMissing')
@@ -75,7 +68,8 @@ export function CredentialsDialog({
         mono
         autoFocus={scope === ''}
         example="registry.example.com"
-        readOnly={isAddressFixed}
+        path="registry repositories"
+        readOnly={editing !== undefined}
         value={address}
         onChange={setAddress}
       />
@@ -88,7 +82,7 @@ export function CredentialsDialog({
         onChange={setMethod}
       />
       {method === 'helper' ? (
-        <Field label={t('helper')}>
+        <Field label={t('helper')} path="helper" value={program}>
           {(control) => (
             <span className="flex items-center gap-1">
               <code className="text-muted">docker-credential-</code>

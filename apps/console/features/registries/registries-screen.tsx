@@ -18,7 +18,7 @@ import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { MutedTime } from '../../ui/format/quantity.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
-import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { formatScope } from './registry-scope.ts';
 
@@ -114,32 +114,24 @@ export function RegistriesScreen() {
           rowKey={({ login }) => login.id}
           actions={rowActions}
           card={(item) => (
-            <div className="flex items-center gap-2">
-              <div className="min-w-0 flex-1">
-                <p className="mono font-medium break-all">{formatScope(item.login)}</p>
-                <p className="text-xs text-muted">
-                  <Account login={item.login} />
-                </p>
-                <p className="text-xs text-muted">
-                  <Users item={item} />
-                </p>
-              </div>
-              {rowActions(item)}
-            </div>
+            <RowCard actions={rowActions(item)}>
+              <p className="mono font-medium break-all">{formatScope(item.login)}</p>
+              <p className="text-xs text-muted">
+                <Account login={item.login} />
+              </p>
+              <p className="text-xs text-muted">
+                <Users item={item} />
+              </p>
+            </RowCard>
           )}
         />
       </QueryFrame>
       {isOpen ? (
         <CredentialsDialog
           scope={editing === undefined ? requestedRegistry : formatScope(editing)}
-          isAddressFixed={editing !== undefined}
-          username={editing?.username ?? ''}
-          helper={editing?.helper ?? ''}
+          editing={editing}
           onClose={close}
-          onSaved={() => {
-            close();
-            query.reload();
-          }}
+          onSaved={query.reload}
         />
       ) : null}
       {removal.dialog}

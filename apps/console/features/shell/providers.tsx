@@ -6,6 +6,7 @@ import { DEFAULT_PROJECT } from '@skep/model/project-names';
 
 import { socketUrl } from '../../api/http.ts';
 import { useProjectSelection } from '../../api/project.ts';
+import { ClusterMessages } from '../../components/cluster/cluster-messages.tsx';
 import { Localised } from '../../i18n/provider.tsx';
 import { setClockSkew } from '../../live/clock.ts';
 import { INDEXES, LiveProvider, type Live } from '../../live/live.tsx';
@@ -140,12 +141,14 @@ export function Providers({ children }: { readonly children: ReactNode }) {
   }, [live]);
   return (
     <LiveProvider live={live}>
-      {/* In this order, the session and the socket do not wait for the translations. */}
-      <SessionProvider>
-        <Localised fallback={<Boot />}>
-          <NavigateProvider>{children}</NavigateProvider>
-        </Localised>
-      </SessionProvider>
+      <ClusterMessages>
+        {/* In this order, the session and the socket do not wait for the translations. */}
+        <SessionProvider>
+          <Localised fallback={<Boot />}>
+            <NavigateProvider>{children}</NavigateProvider>
+          </Localised>
+        </SessionProvider>
+      </ClusterMessages>
     </LiveProvider>
   );
 }

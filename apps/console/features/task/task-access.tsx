@@ -12,7 +12,7 @@ import { pickFiles } from '../../ui/browser/pick-files.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
-import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -51,23 +51,27 @@ export function TaskAccess({ task }: { readonly task: TaskRow }) {
 function Files({ taskId }: { readonly taskId: string }) {
   const t = useTranslations('task.access');
   const [path, setPath] = useState('/tmp');
-  const [replacement, setReplacement] = useState<File>();
   const [uploaded, setUploaded] = useState<string>();
   const blocked = useBlocked('task.exec') ?? (path === '' ? t('pathRequired') : undefined);
   const params = { task: taskId };
   const targetOf = (file: File) => ({ params, query: { path: `${path.replace(/\/+$/, '')}/${file.name}` } });
   const transfer = useMutation((work: () => Promise<void>) => {
     setUploaded(undefined);
-    setReplacement(undefined);
     return work();
   });
   const send = async (file: File) => {
     setUploaded((await call('uploadTaskFile', { ...targetOf(file), body: file })).path);
   };
+  const replacement = useConfirmation((file: File) => ({
+    title: t('replaceTitle', { name: file.name }),
+    text: t('replaceText'),
+    confirm: t('replace'),
+    act: () => void transfer.run(() => send(file)),
+  }));
   const upload = async () => {
     const [file] = await pickFiles({ multiple: false });
     if (file !== undefined) {
-      await transfer.run(async () => ((await exists(targetOf(file))) ? setReplacement(file) : send(file)));
+      await transfer.run(async () => ((await exists(targetOf(file))) ? replacement.open(file) : send(file)));
     }
   };
   return (
@@ -96,16 +100,7 @@ function Files({ taskId }: { readonly taskId: string }) {
         </p>
         <InlineProblem error={transfer.error} />
       </div>
-      {replacement === undefined ? null : (
-        <ConfirmDialog
-          title={t('replaceTitle', { name: replacement.name })}
-          description={t('replaceText')}
-          confirm={t('replace')}
-          tone="danger"
-          onConfirm={() => void transfer.run(() => send(replacement))}
-          onClose={() => setReplacement(undefined)}
-        />
-      )}
+      {replacement.dialog}
     </Panel>
   );
 }

@@ -1,6 +1,6 @@
 'use client';
 
-import { LayoutGrid } from 'lucide-react';
+import { SquareTerminal } from 'lucide-react';
 import { useSearchParams } from 'next/navigation';
 import { useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
@@ -9,16 +9,19 @@ import { isEnded } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { sendDockRequest } from '../../components/dock/dock-requests.ts';
+import { shellBlocker } from '../../components/tasks/task-rows.ts';
 import { useIsLoaded, useRemovedRow, useRow, useRows, useTasksOf } from '../../live/live.tsx';
 import { shellName, stackOf, taskName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { useCrumbs } from '../../navigation/crumbs.ts';
 import { routes, slotQuery, taskHref } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
+import { useNavigate } from '../../ui/browser/navigate.tsx';
 import { replaceQuery } from '../../ui/browser/query-state.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
+import { PageActions } from '../../ui/layout/page-actions.tsx';
 import { Page, PageFill, Tabs } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
@@ -119,14 +122,23 @@ function TaskPage({ task, isGone, tab, children }: TaskPageProps) {
   const node = useRow('nodes', task.nodeId);
   const name = taskName(task, node);
   const stateOf = useTaskState();
-  useShortcuts({
-    x: () => {
-      if (task.status.state === 'running') {
-        sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
-      }
-    },
-  });
   const crumbs = useCrumbs(stackOf(useRow('services', task.serviceId)?.spec.labels), task.serviceName);
+  const tasks = useTranslations('tasks');
+  const navigate = useNavigate();
+  const blocker = shellBlocker(task, node);
+  const shell = {
+    key: 'shell',
+    label: t('openShell'),
+    icon: <SquareTerminal size={14} />,
+    blocked: useBlocked('task.exec') ?? (blocker && tasks(blocker)),
+    onSelect: () => sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, node) }),
+  };
+  const onMap = {
+    key: 'map',
+    label: t('onMap'),
+    onSelect: () => navigate(routes.map({ q: `id:${task.id}` })),
+  };
+  useShortcuts({ x: () => task.status.state === 'running' && shell.onSelect() });
   return (
     <Page
       title={name}
@@ -134,12 +146,7 @@ function TaskPage({ task, isGone, tab, children }: TaskPageProps) {
       aside={<StateBadge state={stateOf(task, node)} />}
       actions={
         isEnded(task) ? null : (
-          <LinkButton
-            href={routes.map({ q: `id:${task.id}` })}
-            icon={<LayoutGrid size={14} strokeWidth={1.75} />}
-          >
-            {t('onMap')}
-          </LinkButton>
+          <PageActions label={t('actionsOf', { name })} primary={shell} entries={[onMap]} />
         )
       }
       tabs={

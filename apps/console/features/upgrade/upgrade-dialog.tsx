@@ -9,7 +9,9 @@ import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { Checkbox, Field, StepperField, TextField } from '../../ui/controls/field.tsx';
-import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { ServerText } from '../../ui/controls/problem-scope.tsx';
+import { useForm, type FormState } from '../../ui/controls/use-form.ts';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -22,12 +24,6 @@ interface Upload {
   readonly package?: UpgradePackage;
 }
 
-interface Options {
-  readonly parallel: number;
-  readonly monitorSeconds: number;
-  readonly skipMissing: boolean;
-}
-
 interface UpgradeDialogProps {
   readonly onClose: () => void;
   readonly onStarted: () => void;
@@ -38,7 +34,8 @@ export function UpgradeDialog({ onClose, onStarted }: UpgradeDialogProps) {
   const t = useTranslations('upgrade');
   const [uploads, setUploads] = useState<readonly Upload[]>([]);
   const [plan, setPlan] = useState<UpgradePlanView>();
-  const [options, setOptions] = useState<Options>({ parallel: 1, monitorSeconds: 10, skipMissing: false });
+  const state = useForm({ parallel: 1, monitorSeconds: 10, skipMissing: false });
+  const options = state.form;
   const isUnmounted = useRef(false);
   useEffect(() => {
     isUnmounted.current = false;
@@ -66,7 +63,7 @@ export function UpgradeDialog({ onClose, onStarted }: UpgradeDialogProps) {
     }
     setPlan(await call('planUpgrade', { body: { packages: packages.map(({ digest }) => digest) } }));
   });
-  const startMutation = useMutation(async () => {
+  const start = async () => {
     await call('beginUpgrade', {
       body: {
         packages: digests,
@@ -76,7 +73,7 @@ export function UpgradeDialog({ onClose, onStarted }: UpgradeDialogProps) {
       },
     });
     onStarted();
-  });
+  };
   const count = plan?.nodes.filter((node) => node.package !== undefined).length ?? 0;
   const blocked =
     plan === undefined
@@ -87,61 +84,52 @@ export function UpgradeDialog({ onClose, onStarted }: UpgradeDialogProps) {
           ? t('skipRequired')
           : undefined;
   return (
-    <ConfirmDialog
+    <ActionDialog
       width="wide"
       isModal={uploadMutation.isBusy}
       title={t('upgradeCluster')}
       description={t('upgradeClusterText')}
       confirm={plan === undefined ? t('upgradeCluster') : t('start', { count })}
       blocked={blocked}
-      busy={startMutation.isBusy}
-      onConfirm={() => void startMutation.run()}
+      action={start}
       onClose={onClose}
     >
-      <div className="space-y-5">
-        {canDigest() ? (
-          <Field label={t('packages')} hint={t('packagesHint')}>
-            {(control) => (
-              <input
-                {...control}
-                type="file"
-                autoFocus
-                multiple
-                accept=".deb,.xz,.gz,.tgz"
-                className="w-full text-sm text-muted file:mr-3 file:h-7 file:rounded-sm file:border file:border-control/70 file:bg-surface file:px-2.5 file:text-text"
-                onChange={(event) => {
-                  const files = [...(event.target.files ?? [])];
-                  // Reset the input, or selecting the same files again would fire no change event.
-                  event.target.value = '';
-                  if (files.length > 0) {
-                    void uploadMutation.run(files);
-                  }
-                }}
-              />
-            )}
-          </Field>
-        ) : (
-          <Banner tone="warn">{t('needsHttps')}</Banner>
-        )}
-        <Files uploads={uploads} />
-        <InlineProblem error={uploadMutation.error} />
-        {plan === undefined ? null : (
-          <>
-            <Plan plan={plan} />
-            {plan.missing.length === 0 ? null : (
-              <Checkbox
-                label={t('skip')}
-                hint={t('skipHint')}
-                checked={options.skipMissing}
-                onChange={(skipMissing) => setOptions({ ...options, skipMissing })}
-              />
-            )}
-            <RolloutOptions options={options} onChange={setOptions} />
-          </>
-        )}
-        <InlineProblem error={startMutation.error} />
-      </div>
-    </ConfirmDialog>
+      {canDigest() ? (
+        <Field label={t('packages')} hint={t('packagesHint')}>
+          {(control) => (
+            <input
+              {...control}
+              type="file"
+              autoFocus
+              multiple
+              accept=".deb,.xz,.gz,.tgz"
+              className="w-full text-sm text-muted file:mr-3 file:h-7 file:rounded-sm file:border file:border-control/70 file:bg-surface file:px-2.5 file:text-text"
+              onChange={(event) => {
+                const files = [...(event.target.files ?? [])];
+                // Reset the input, or selecting the same files again would fire no change event.
+                event.target.value = '';
+                if (files.length > 0) {
+                  void uploadMutation.run(files);
+                }
+              }}
+            />
+          )}
+        </Field>
+      ) : (
+        <Banner tone="warn">{t('needsHttps')}</Banner>
+      )}
+      <Files uploads={uploads} />
+      <InlineProblem error={uploadMutation.error} />
+      {plan === undefined ? null : (
+        <>
+          <Plan plan={plan} />
+          {plan.missing.length === 0 ? null : (
+            <Checkbox label={t('skip')} hint={t('skipHint')} {...state.check('skipMissing')} />
+          )}
+          <RolloutOptions {...state} />
+        </>
+      )}
+    </ActionDialog>
   );
 }
 
@@ -190,7 +178,9 @@ function Plan({ plan: { nodes, missing, blockers } }: { readonly plan: UpgradePl
       {blockers.map((blocker) => (
         <Banner key={blocker} tone="bad" role="alert">
           <p className="font-semibold">{t('cannotStart')}</p>
-          <p className="break-words">{blocker}</p>
+          <p className="break-words">
+            <ServerText text={blocker} />
+          </p>
         </Banner>
       ))}
       <h3 className="font-semibold">{t('order')}</h3>
@@ -222,12 +212,11 @@ function Plan({ plan: { nodes, missing, blockers } }: { readonly plan: UpgradePl
   );
 }
 
-interface RolloutOptionsProps {
-  readonly options: Options;
-  readonly onChange: (options: Options) => void;
-}
-
-function RolloutOptions({ options, onChange }: RolloutOptionsProps) {
+function RolloutOptions({
+  form,
+  field,
+  change,
+}: Pick<FormState<Record<'parallel' | 'monitorSeconds', number>>, 'form' | 'field' | 'change'>) {
   const t = useTranslations('upgrade');
   return (
     <div className="grid gap-4 sm:grid-cols-2">
@@ -235,20 +224,20 @@ function RolloutOptions({ options, onChange }: RolloutOptionsProps) {
         label={t('parallel')}
         hint={t('parallelHint')}
 
-        value={options.parallel}
+        {...field('parallel')}
         min={1}
         max={100}
         lessLabel={t('decreaseParallelism')}
         moreLabel={t('increaseParallelism')}
-        onChange={(parallel) => onChange({ ...options, parallel })}
       />
       <TextField
         label={t('monitor')}
         hint={t('monitorHint')}
         inputMode="numeric"
         className="max-w-24"
-        value={options.monitorSeconds}
-        onChange={(text) => onChange({ ...options, monitorSeconds: Number(text.replace(/\D/g, '')) })}
+        path="monitorMs"
+        value={form.monitorSeconds}
+        onChange={(text) => change({ monitorSeconds: Number(text.replace(/\D/g, '')) })}
       />
     </div>
   );

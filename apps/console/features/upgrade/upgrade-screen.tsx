@@ -117,15 +117,7 @@ export function UpgradeScreen() {
           card={(row) => <NodeCard row={row} />}
         />
       </div>
-      {isStarting ? (
-        <UpgradeDialog
-          onClose={() => setStarting(false)}
-          onStarted={() => {
-            setStarting(false);
-            reload();
-          }}
-        />
-      ) : null}
+      {isStarting ? <UpgradeDialog onClose={() => setStarting(false)} onStarted={reload} /> : null}
       {cancellation.dialog}
     </SectionPage>
   );

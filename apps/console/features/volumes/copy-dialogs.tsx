@@ -49,7 +49,13 @@ function MoveDialog(props: CopyDialogProps) {
       )}
       {isPinned ? <Banner tone="warn">{t('pinned', { node })}</Banner> : null}
       <TargetNode value={to} onChange={setTo} exceptId={nodeId} />
-      <Checkbox label={t('replace')} hint={t('replaceOnMove')} checked={replace} onChange={setReplace} />
+      <Checkbox
+        label={t('replace')}
+        hint={t('replaceOnMove')}
+        path="replace"
+        checked={replace}
+        onChange={setReplace}
+      />
     </CopyActionDialog>
   );
 }
@@ -82,6 +88,7 @@ function UseDialog(props: CopyDialogProps) {
       {slots.size === 0 ? null : (
         <SelectField
           label={t('bind')}
+          path="service slot"
           value={selected}
           values={['', ...slots.keys()]}
           name={(value) => (value === '' ? t('allServices') : value)}

@@ -1,6 +1,5 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
@@ -8,6 +7,7 @@ import { useQuery } from '../../api/use-request.ts';
 import { Passphrase, TargetNode, withFlags } from '../../components/cluster/transfer-fields.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
+import { useForm } from '../../ui/controls/use-form.ts';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -23,11 +23,14 @@ export function RestoreDialog(props: CopyDialogProps) {
   const { copy, others } = props;
   const backups = useQuery('backups', (signal) => call('listBackups', { signal }));
   const points = restorePoints(copy, others, backups.data?.items ?? []);
-  const [selected, setSelected] = useState('');
-  const [to, setTo] = useState('');
-  const [replace, setReplace] = useState(false);
-  const [passphrase, setPassphrase] = useState('');
-  const [only, setOnly] = useState(false);
+  const { form, field, check } = useForm({
+    selected: '',
+    to: '',
+    replace: false,
+    passphrase: '',
+    only: false,
+  });
+  const { selected, to, replace, passphrase, only } = form;
   const choices = new Map(points.map((each) => [pointKey(each), each]));
   const point = choices.get(selected);
   const labelOf = (choice: RestorePoint | undefined) =>
@@ -64,24 +67,15 @@ export function RestoreDialog(props: CopyDialogProps) {
         <>
           <SelectField
             label={t('backup')}
-            value={selected}
+            {...field('selected')}
+            path="backup --from"
             values={['', ...choices.keys()]}
             name={(key) => labelOf(choices.get(key))}
-            onChange={setSelected}
           />
-          <TargetNode value={to} onChange={setTo} />
-          <Passphrase
-            isEarlier={point?.backup.hasOtherPassphrase}
-            value={passphrase}
-            onChange={setPassphrase}
-          />
-          <Checkbox
-            label={t('replace')}
-            hint={t('replaceOnRestore')}
-            checked={replace}
-            onChange={setReplace}
-          />
-          <Checkbox label={t('only')} hint={t('onlyHint')} checked={only} onChange={setOnly} />
+          <TargetNode {...field('to')} />
+          <Passphrase isEarlier={point?.backup.hasOtherPassphrase} {...field('passphrase')} />
+          <Checkbox label={t('replace')} hint={t('replaceOnRestore')} {...check('replace')} />
+          <Checkbox label={t('only')} hint={t('onlyHint')} {...check('only')} />
         </>
       )}
     </CopyActionDialog>

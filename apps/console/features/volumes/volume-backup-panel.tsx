@@ -8,6 +8,7 @@ import { isNodeLocal } from '@skep/model/volume-storage';
 import { useBackupJob } from '../../api/use-backup-job.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
+import { ServerText } from '../../ui/controls/problem-scope.tsx';
 import { Bytes, DateTime, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
@@ -105,7 +106,9 @@ function BackupStatus({ backup }: { readonly backup: VolumeBackup }) {
               {t('backupFailed')} <RelTime atMs={backup.atMs} />
             </span>
           </p>
-          <p className="break-words text-muted">{backup.error}</p>
+          <p className="break-words text-muted">
+            <ServerText text={backup.error} />
+          </p>
           {toBackups}
         </div>
       );

@@ -17,13 +17,14 @@ import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
+import { PageActions } from '../../ui/layout/page-actions.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Empty, Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { MissingNodes, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { copyKey, copyState, isNodeLost, mergeCopies, type VolumeCopy } from './copies.ts';
-import { CopyButtons, useCopyActions } from './copy-actions.tsx';
+import { useCopyActions } from './copy-actions.tsx';
 import { CopyCards } from './copy-cards.tsx';
 import { CopyNode, CopyUsers, CopyWarning, DataFacts } from './copy-cells.tsx';
 import { VolumeFiles } from './files/volume-files.tsx';
@@ -75,6 +76,7 @@ function useCopies(name: string, node: string) {
 
 /** Detail page of one copy of a volume with its files, or of all copies if the URL names no node. */
 export function VolumeScreen() {
+  const c = useTranslations('common');
   const t = useTranslations('volumes');
   const s = useTranslations('storage');
   const router = useRouter();
@@ -122,7 +124,9 @@ export function VolumeScreen() {
           </span>
         )
       }
-      actions={found === undefined ? null : <CopyButtons actions={actionsOf(found)} />}
+      actions={
+        found && <PageActions label={c('actions')} primary={actionsOf(found)[0]} entries={actionsOf(found)} />
+      }
     >
       <MissingNodes missing={missing ?? []} />
       <div className="space-y-4 px-4 pb-4 sm:px-6">

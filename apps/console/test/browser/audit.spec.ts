@@ -7,8 +7,8 @@ test('shows the old and new values of an entry', async ({ page, manager }) => {
   await manager.admin.call('patchUser', { params: { user: 'eve' }, body: { role: 'viewer' } });
   await openLive(page, '/audit');
   await page.getByRole('button', { name: 'Show details' }).first().click();
-  const row = page.getByRole('table', { name: 'Changes' }).getByRole('row', { name: /role/ });
-  await expect(row.getByRole('cell')).toHaveText(['"deployer"', '"viewer"']);
+  const row = page.getByRole('table', { name: 'Changes' }).getByRole('row', { name: /Role/ });
+  await expect(row.getByRole('cell')).toHaveText(['deployer', 'viewer']);
   await expect(page.getByRole('dialog').locator('time')).toHaveText(/\d\d:\d\d:\d\d$/);
 });
 

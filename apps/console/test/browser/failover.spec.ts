@@ -60,3 +60,33 @@ test('saves only the failover settings that were edited', async ({ page, manager
   await expect(page.getByText('Off: a single writer waits')).toBeVisible();
   expect(manager.world.view.cluster()?.failover).toEqual({ holdTimeoutMs: 90_000, networkVolumes: false });
 });
+
+test('the dialogs to demote and remove a manager predict the loss of quorum', async ({
+  page,
+  manager: { world },
+}) => {
+  world.changeInBatches((tx) => {
+    const { id, manager } = world.node('manager-3');
+    tx.patch(
+      'node',
+      id,
+      manager === undefined ? {} : { manager: { ...manager, reachability: 'unreachable' } },
+    );
+  });
+  const dialog = page.getByRole('dialog');
+  const choose = async (node: string, action: string) => {
+    await page.getByRole('button', { name: `Actions for ${node}` }).click();
+    await page.getByRole('menuitem', { name: action }).click();
+  };
+  await openLive(page, '/nodes');
+  for (const action of ['Demote', 'Remove']) {
+    await choose('manager-2', action);
+    await expect(dialog).toContainText('only 1 of the remaining 2 managers would be reachable');
+    await expect(dialog.getByRole('button', { name: action })).toBeDisabled();
+    await dialog.getByRole('button', { name: 'Cancel' }).click();
+  }
+  await choose('manager-3', 'Remove');
+  await expect(dialog).toContainText('Managers: 3 → 2');
+  await dialog.getByLabel('Force removal').check();
+  await expect(dialog.getByRole('button', { name: 'Remove' })).toBeEnabled();
+});

@@ -229,6 +229,7 @@ test('recovery restores the volumes of a lost node, and names those without a ba
   await expect(line('queue_data')).toContainText('Cannot be restored');
   expect(manager.world.view.list('volumeTransfer')).toEqual([]);
   await page.getByRole('button', { name: 'Restore 1 volume' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Restore from backup' }).click();
   await expect(line('restore on worker-3')).toBeVisible();
   manager.world.pass(2_000);
   await expect(line('restore on worker-3')).toContainText('Completed');

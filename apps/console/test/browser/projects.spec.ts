@@ -141,7 +141,8 @@ test('creates a project and a token for one stack, and removes both', async ({
   await expect(page.getByRole('row', { name: /ci.*deployer.*prod \/ blog/ })).toBeVisible();
 
   await openLive(page, '/project?name=prod');
-  await page.getByRole('button', { name: 'Remove', exact: true }).click();
+  await page.getByRole('button', { name: 'Actions', exact: true }).click();
+  await page.getByRole('menuitem', { name: 'Remove' }).click();
   await dialog.getByRole('button', { name: 'Remove' }).click();
   await expect(page).toHaveURL(/\/projects(\?project=default)?$/);
   await expect(switcher(page)).toHaveCount(0);

@@ -47,7 +47,7 @@ test('opens a task shell with a shortcut, then types, resizes, exits and restart
   await expect(page.getByText('Exited (3)')).toBeVisible();
   await page.getByRole('button', { name: 'New session' }).click();
   await expect(page.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
-  await page.keyboard.press('Control+Shift+Escape');
+  await page.keyboard.press('Control+Shift+Enter');
   await expect(
     page.getByRole('region', { name: 'Dock' }).getByRole('button', { name: 'Restart' }),
   ).toBeFocused();

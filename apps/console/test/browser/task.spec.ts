@@ -37,7 +37,8 @@ test('a task page shows its start time, configuration and health checks', async 
   );
   await expect(page.getByText('Failed (exit code 1)')).toBeVisible();
   await expect(page.getByText('connection refused')).toBeVisible();
-  await page.getByRole('link', { name: 'Show on map' }).click();
+  await page.getByRole('button', { name: /^Actions for/ }).click();
+  await page.getByRole('menuitem', { name: 'Show on map' }).click();
   await expect(page.locator(`a[data-task="${id}"]`)).toBeVisible();
   await expect(page.getByRole('searchbox')).toHaveValue(`id:${id}`);
   expect(faults).toEqual([]);

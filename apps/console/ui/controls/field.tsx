@@ -3,6 +3,7 @@
 import clsx from 'clsx';
 import { Minus, Plus } from 'lucide-react';
 import {
+  useEffect,
   useId,
   useState,
   type InputHTMLAttributes,
@@ -12,15 +13,24 @@ import {
 } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { ServerText, useFieldProblem } from './problem-scope.tsx';
+
 export const CONTROL =
   'w-full rounded-sm border border-control/70 bg-bg px-2 text-sm transition-colors duration-[120ms] ' +
   'hover:border-control focus-visible:border-accent focus-visible:outline-offset-0 aria-invalid:border-bad ' +
   'read-only:bg-surface';
 
-interface FieldProps {
+export interface LabelProps {
   readonly label: ReactNode;
   readonly hint?: ReactNode;
   readonly error?: ReactNode;
+  /** The request fields and CLI flags that it stands for. A field that is sent as it was typed needs none. */
+  readonly path?: string | undefined;
+}
+
+interface FieldProps extends LabelProps {
+  /** The current value, by which the server's errors find the field. */
+  readonly value?: unknown;
   readonly className?: string;
   /** Shown to the right of the label, such as a counter or a revert button. */
   readonly aside?: ReactNode;
@@ -32,40 +42,58 @@ interface FieldProps {
   }) => ReactNode;
 }
 
-function describedByOf(id: string, hint: ReactNode, error: ReactNode): string | undefined {
-  const ids = [hint === undefined ? [] : `${id}-hint`, error === undefined ? [] : `${id}-error`].flat();
-  return ids.length === 0 ? undefined : ids.join(' ');
+/** Returns the ARIA attributes of a control, and its hint and error. The error can be the server's. */
+function useControl({ label, hint, error, path = '', value = '-' }: Omit<FieldProps, 'children'>) {
+  const id = useId();
+  const field = { id, path, label: typeof label === 'string' ? label : '', value: String(value) };
+  const problem = useFieldProblem(field, error === undefined);
+  useEffect(() => {
+    const element = problem === undefined ? null : document.getElementById(id);
+    element?.closest('details')?.setAttribute('open', '');
+    element?.parentElement?.scrollIntoView({ block: 'nearest' });
+    // The error of a dry run can arrive while the user types.
+    if (document.activeElement?.matches('input, textarea, select') !== true) {
+      element?.focus();
+    }
+  }, [id, problem]);
+  const isInvalid = (error ?? problem) !== undefined;
+  const ids = [hint === undefined ? '' : `${id}-hint`, isInvalid ? `${id}-error` : ''].join(' ').trim();
+  const notes = (
+    <>
+      {hint === undefined ? null : (
+        <p id={`${id}-hint`} className="mt-1 text-xs text-muted">
+          {hint}
+        </p>
+      )}
+      {isInvalid ? (
+        <p id={`${id}-error`} role={problem && 'alert'} className="mt-1 text-xs font-medium text-bad">
+          {problem === undefined ? error : <ServerText text={problem} />}
+        </p>
+      ) : null}
+    </>
+  );
+  return [
+    { id, 'aria-describedby': ids || undefined, 'aria-invalid': isInvalid || undefined },
+    notes,
+  ] as const;
 }
 
 /** Shows a control with a visible label, a hint and an error, linked by ARIA attributes. */
-export function Field({ label, hint, error, className, aside, isDirty = false, children }: FieldProps) {
-  const id = useId();
+export function Field({ className, aside, isDirty = false, children, ...field }: FieldProps) {
+  const [control, notes] = useControl(field);
   return (
     <div className={clsx('relative', className)}>
       {isDirty ? (
         <span aria-hidden="true" className="absolute inset-y-0 -left-3 w-0.5 rounded-full bg-accent" />
       ) : null}
       <div className="mb-1 flex items-baseline justify-between gap-2">
-        <label htmlFor={id} className="font-medium">
-          {label}
+        <label htmlFor={control.id} className="font-medium">
+          {field.label}
         </label>
         {aside}
       </div>
-      {children({
-        id,
-        'aria-describedby': describedByOf(id, hint, error),
-        'aria-invalid': error === undefined ? undefined : true,
-      })}
-      {hint === undefined ? null : (
-        <p id={`${id}-hint`} className="mt-1 text-xs text-muted">
-          {hint}
-        </p>
-      )}
-      {error === undefined ? null : (
-        <p id={`${id}-error`} className="mt-1 text-xs font-medium text-bad">
-          {error}
-        </p>
-      )}
+      {children(control)}
+      {notes}
     </div>
   );
 }
@@ -100,22 +128,17 @@ export function TextInput({ mono = false, className, example, ...rest }: TextInp
 }
 
 interface TextFieldProps
-  extends Omit<FieldProps, 'children' | 'className'>, Omit<TextInputProps, 'onChange'> {
+  extends Omit<FieldProps, 'children' | 'className' | 'value'>, Omit<TextInputProps, 'onChange'> {
   readonly onChange: (text: string) => void;
 }
 
 /** A labelled text input. Other props, including `className`, go to the input. */
-export function TextField({
-  label,
-  hint,
-  error,
-  aside,
-  isDirty = false,
-  onChange,
-  ...input
-}: TextFieldProps) {
+export function TextField(props: TextFieldProps) {
+  const { label, hint, error, path, aside, isDirty = false, onChange, ...input } = props;
+  // The user cannot correct these, so a name that they share with an error does not make it theirs.
+  const value = input.readOnly === true || 'data-confirmation' in input ? undefined : input.value;
   return (
-    <Field label={label} hint={hint} error={error} aside={aside} isDirty={isDirty}>
+    <Field {...{ label, hint, error, path, value, aside, isDirty }}>
       {(control) => <TextInput {...control} {...input} onChange={(event) => onChange(event.target.value)} />}
     </Field>
   );
@@ -131,7 +154,7 @@ interface TextAreaFieldProps extends Omit<FieldProps, 'children'>, ExampleProps 
 export function TextAreaField({ rows = 6, example, value, onChange, ...field }: TextAreaFieldProps) {
   const placeholder = useExample(example);
   return (
-    <Field {...field}>
+    <Field {...field} value={value}>
       {(control) => (
         <textarea
           {...control}
@@ -151,43 +174,27 @@ export function Select({ className, ...rest }: SelectHTMLAttributes<HTMLSelectEl
   return <select {...rest} data-control="" className={clsx(CONTROL, 'select-arrow h-8 pr-6', className)} />;
 }
 
-interface CheckboxProps {
-  readonly label: ReactNode;
-  readonly hint?: ReactNode;
-  readonly error?: string | undefined;
+interface CheckboxProps extends LabelProps {
   readonly checked: boolean;
   readonly onChange: (checked: boolean) => void;
 }
 
-export function Checkbox({ label, hint, error, checked, onChange }: CheckboxProps) {
-  const id = useId();
+export function Checkbox({ checked, onChange, ...field }: CheckboxProps) {
+  const [control, notes] = useControl({ ...field, value: checked ? '+' : '-' });
   return (
     <div className="flex gap-2">
       <input
-        id={id}
+        {...control}
         type="checkbox"
         checked={checked}
-        aria-describedby={describedByOf(id, hint, error)}
-        aria-invalid={error === undefined ? undefined : true}
-        onChange={(event) => {
-          onChange(event.target.checked);
-        }}
+        onChange={(event) => onChange(event.target.checked)}
         className="mt-0.5 size-4 shrink-0 accent-accent"
       />
-      <div>
-        <label htmlFor={id} className="font-medium">
-          {label}
+      <div className="[&>p]:mt-0">
+        <label htmlFor={control.id} className="font-medium">
+          {field.label}
         </label>
-        {hint === undefined ? null : (
-          <p id={`${id}-hint`} className="text-xs text-muted">
-            {hint}
-          </p>
-        )}
-        {error === undefined ? null : (
-          <p id={`${id}-error`} className="text-xs font-medium text-bad">
-            {error}
-          </p>
-        )}
+        {notes}
       </div>
     </div>
   );
@@ -215,7 +222,7 @@ export function StepperField(props: StepperFieldProps) {
   };
   const step = 'flex w-8 items-center justify-center text-muted hover:bg-raised hover:text-text';
   return (
-    <Field {...field}>
+    <Field {...field} value={value}>
       {(control) => (
         <div className="inline-flex h-8 overflow-hidden rounded-sm border border-control/70 bg-bg focus-within:border-accent">
           <button

@@ -1,13 +1,8 @@
 'use client';
 
-import type { ReactNode } from 'react';
+import { Field, Select, type LabelProps } from './field.tsx';
 
-import { Field, Select } from './field.tsx';
-
-interface SelectFieldProps<T extends string | number> {
-  readonly label: string;
-  readonly hint?: ReactNode;
-  readonly error?: string | undefined;
+interface SelectFieldProps<T extends string | number> extends LabelProps {
   readonly value: T;
   readonly values: readonly T[];
   readonly name: (value: T) => string;
@@ -17,9 +12,9 @@ interface SelectFieldProps<T extends string | number> {
 
 /** Shows a labelled select whose `onChange` receives a typed value. */
 export function SelectField<T extends string | number>(props: SelectFieldProps<T>) {
-  const { label, hint, error, value, values, name, onChange, className } = props;
+  const { value, values, name, onChange, className, ...field } = props;
   return (
-    <Field label={label} hint={hint} error={error}>
+    <Field {...field} value={value}>
       {(control) => (
         <Select
           {...control}

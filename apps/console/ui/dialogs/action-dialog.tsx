@@ -3,11 +3,12 @@
 import { useId, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Mutation } from '../../api/use-request.ts';
+import { useMutation, type Mutation } from '../../api/use-request.ts';
 import { Button } from '../controls/button.tsx';
 import { CliEquivalent } from '../controls/cli-equivalent.tsx';
 import { TextField } from '../controls/field.tsx';
 import { Form } from '../controls/form.tsx';
+import { ProblemScope } from '../controls/problem-scope.tsx';
 import { InlineProblem } from '../status/problem.tsx';
 import { Dialog, type DialogProps } from './dialog.tsx';
 
@@ -50,12 +51,15 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
 }
 
 export interface ActionDialogProps extends SharedProps {
-  readonly action: Pick<Mutation<[], unknown>, 'run' | 'isBusy' | 'error'>;
+  /** A function closes the dialog when it succeeds. */
+  readonly action: Pick<Mutation<[], unknown>, 'run' | 'isBusy' | 'error'> | (() => unknown);
   /** Enter in a field confirms. */
   readonly isForm?: boolean;
   /** A name that the user must type first, for actions that lose data. */
   readonly typeName?: string | undefined;
   readonly command?: string;
+  /** The error of a dry run, which the fields show like that of the action. */
+  readonly planError?: unknown;
 }
 
 /** The content of a long dialog scrolls, so an error at its end could be out of view. */
@@ -63,10 +67,15 @@ function reveal(element: HTMLElement | null): void {
   element?.scrollIntoView({ block: 'nearest' });
 }
 
-/** A dialog that runs one action and shows its error below the content. */
+/** A dialog that runs one action and shows its error at its field, or else below the content. */
 export function ActionDialog(props: ActionDialogProps) {
-  const { action, isForm = false, typeName, command, children, ...dialog } = props;
+  const { action: given, isForm = false, typeName, command, planError, children, ...dialog } = props;
   const t = useTranslations('common');
+  const closing = useMutation(async () => {
+    await (typeof given === 'function' && given());
+    dialog.onClose();
+  });
+  const action = typeof given === 'function' ? closing : given;
   const form = useId();
   const [typed, setTyped] = useState('');
   const blocked =
@@ -90,7 +99,7 @@ export function ActionDialog(props: ActionDialogProps) {
         />
       )}
       {action.error === undefined ? null : (
-        <div ref={reveal} className="scroll-mb-4">
+        <div ref={reveal} className="scroll-mb-4 empty:hidden">
           <InlineProblem error={action.error} />
         </div>
       )}
@@ -106,11 +115,19 @@ export function ActionDialog(props: ActionDialogProps) {
       onConfirm={isForm ? { form } : run}
     >
       {isForm ? (
-        <Form id={form} {...body} canSubmit={blocked === undefined} onSubmit={run}>
+        <Form
+          id={form}
+          {...body}
+          error={action.error ?? planError}
+          canSubmit={blocked === undefined}
+          onSubmit={run}
+        >
           {content}
         </Form>
       ) : (
-        <div {...body}>{content}</div>
+        <div {...body}>
+          <ProblemScope error={action.error ?? planError}>{content}</ProblemScope>
+        </div>
       )}
     </ConfirmDialog>
   );

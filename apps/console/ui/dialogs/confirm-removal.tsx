@@ -3,7 +3,6 @@
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useMutation } from '../../api/use-request.ts';
 import { ActionDialog } from './action-dialog.tsx';
 
 export interface ConfirmRemovalProps {
@@ -16,7 +15,7 @@ export interface ConfirmRemovalProps {
   readonly confirm?: string;
   readonly cancel?: string;
   readonly tone?: 'primary' | 'danger';
-  readonly act: () => Promise<void>;
+  readonly act: () => unknown;
   readonly onClose: () => void;
   /** Warnings and options. */
   readonly children?: ReactNode;
@@ -25,17 +24,7 @@ export interface ConfirmRemovalProps {
 /** Confirms a destructive action, runs it, and closes when it succeeds. */
 export function ConfirmRemoval({ text, confirm, tone = 'danger', act, ...dialog }: ConfirmRemovalProps) {
   const t = useTranslations('common');
-  const action = useMutation(async () => {
-    await act();
-    dialog.onClose();
-  });
   return (
-    <ActionDialog
-      {...dialog}
-      description={text}
-      confirm={confirm ?? t('remove')}
-      tone={tone}
-      action={action}
-    />
+    <ActionDialog {...dialog} description={text} confirm={confirm ?? t('remove')} tone={tone} action={act} />
   );
 }

@@ -1,6 +1,6 @@
 'use client';
 
-import { useState, type ReactNode } from 'react';
+import { useCallback, useState, type ReactNode } from 'react';
 
 import { lazyDialog } from '../browser/lazy.tsx';
 import type { ConfirmRemovalProps } from './confirm-removal.tsx';
@@ -19,7 +19,7 @@ export function useConfirmation<A extends readonly unknown[]>(
 ): Confirmation<A> {
   const [opened, setOpened] = useState<A>();
   return {
-    open: (...args) => setOpened(args),
+    open: useCallback((...args: A) => setOpened(args), []),
     dialog:
       opened === undefined ? null : (
         <ConfirmRemoval {...describe(...opened)} onClose={() => setOpened(undefined)} />

@@ -60,8 +60,8 @@ export function useCpusParts(): (
   const format = useFormatter();
   const t = useTranslations('common');
   return (cpus, reference) => {
-    const { prefix, value, unit, digits } = scaleCpus(cpus, reference);
-    return [prefix + format.number(value, { maximumFractionDigits: digits }), t(unit)];
+    const { prefix, value, digits } = scaleCpus(cpus, reference);
+    return [prefix + format.number(value, { maximumFractionDigits: digits }), t('cpu')];
   };
 }
 

@@ -4,29 +4,27 @@ import { axisMax } from '../charts/chart-model.ts';
 import { scaleCpus, scaleShare } from './small-amounts.ts';
 
 function cpusText(cpus: number, reference?: number): string {
-  const { prefix, value, unit, digits } = scaleCpus(cpus, reference);
-  return `${prefix}${value.toLocaleString('en', { maximumFractionDigits: digits })} ${unit}`;
+  const { prefix, value, digits } = scaleCpus(cpus, reference);
+  return `${prefix}${value.toLocaleString('en', { maximumFractionDigits: digits })}`;
 }
 
 test.each([
-  [0, '0 cpu'],
-  [0.000_01, '<0.1 milliCpu'],
-  [0.000_42, '0.4 milliCpu'],
-  [0.003, '3 milliCpu'],
-  [0.0567, '57 milliCpu'],
-  [0.1, '0.1 cpu'],
-  [12.25, '12.25 cpu'],
+  [0, '0'],
+  [0.000_01, '<0.0001'],
+  [0.001_1, '0.0011'],
+  [0.0567, '0.057'],
+  [0.1, '0.1'],
+  [12.25, '12.25'],
 ])('shows %d CPUs as %s', (cpus, text) => {
   expect(cpusText(cpus)).toBe(text);
 });
 
-test('the ticks of a CPU axis are exact and share one unit at every scale', () => {
+test('the ticks of a CPU axis are exact at every scale', () => {
   for (let highest = 1e-7; highest < 900; highest *= 1.3) {
     const top = axisMax(highest, 'cpus');
-    const ticks = [0, top / 2, top].map((tick) => cpusText(tick, top).split(' '));
-    const [zero, middle = 0, last = 0] = ticks.map(([number]) => Number(number?.replace(',', '')));
+    const ticks = [0, top / 2, top].map((tick) => cpusText(tick, top));
+    const [zero, middle = 0, last = 0] = ticks.map((number) => Number(number.replace(',', '')));
     expect([zero, middle * 2, last > 0]).toEqual([0, last, true]);
-    expect(new Set(ticks.map(([, unit]) => unit)).size).toBe(1);
   }
 });
 

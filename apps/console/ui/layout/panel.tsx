@@ -3,6 +3,7 @@
 import clsx from 'clsx';
 import type { ReactNode } from 'react';
 
+import { ServerText } from '../controls/problem-scope.tsx';
 import { StateGlyph } from '../status/state-glyph.tsx';
 
 interface PanelProps {
@@ -76,7 +77,9 @@ export function Banner({ tone, children, actions, role, finding }: BannerProps) 
       )}
     >
       <StateGlyph glyph={BANNER_GLYPHS[tone]} family={tone} className="mt-1" />
-      <div className="min-w-0 flex-1 max-sm:basis-4/5">{children}</div>
+      <div className="min-w-0 flex-1 max-sm:basis-4/5">
+        {typeof children === 'string' ? <ServerText text={children} /> : children}
+      </div>
       {actions === undefined ? null : (
         <div className="flex shrink-0 flex-wrap gap-2 empty:hidden max-sm:ml-6 max-sm:shrink sm:-my-1 sm:comfortable:-my-1.5">
           {actions}
@@ -113,7 +116,7 @@ export function FactsPanel({ children, ...panel }: PanelProps) {
 export function Warnings({ warnings }: { readonly warnings: readonly string[] | undefined }) {
   return [...new Set(warnings)].map((warning) => (
     <Banner key={warning} tone="warn">
-      <p className="break-words">{warning}</p>
+      {warning}
     </Banner>
   ));
 }

@@ -7,6 +7,7 @@ import { useTranslations } from 'use-intl';
 import { commandInProject } from '../../api/http.ts';
 import { Button } from '../controls/button.tsx';
 import { CopyButton, CopyField } from '../controls/copy.tsx';
+import { ServerText } from '../controls/problem-scope.tsx';
 import { toProblem, useProblemText } from '../status/problem.tsx';
 import { StateGlyph } from '../status/state-glyph.tsx';
 
@@ -71,7 +72,9 @@ export function ErrorState({ error, title, onRetry }: ErrorStateProps) {
       <StateGlyph glyph="failed" family="bad" className="mt-1" />
       <div className="min-w-0 flex-1 space-y-2">
         <h2 className="font-semibold">{title}</h2>
-        <p>{text(problem)}</p>
+        <p>
+          <ServerText text={text(problem)} />
+        </p>
         <div className="flex flex-wrap items-center gap-2">
           <Button onClick={onRetry}>{t('retry')}</Button>
           {problem.requestId === undefined ? null : (

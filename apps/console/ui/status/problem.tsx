@@ -1,8 +1,10 @@
 'use client';
 
+import { useContext } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { ApiError, type Problem } from '../../api/http.ts';
+import { ClusterContext, ScopeContext, ServerText } from '../controls/problem-scope.tsx';
 import { StateGlyph } from './state-glyph.tsx';
 
 export function toProblem(error: unknown): Problem {
@@ -23,32 +25,22 @@ export function errorsByField(error: unknown): Readonly<Record<string, string>> 
   return Object.fromEntries(fields.map(({ path, message }) => [path.split(/[.[]/)[0] ?? '', message]));
 }
 
-/** Codes for which the manager's detail is shown, because it names the field, the reason and the remedy. */
-const DETAIL_CODES = new Set([
-  'invalid_argument',
-  'name_conflict',
-  'already_exists',
-  'failed_precondition',
-  'resource_exhausted',
-  'unimplemented',
-]);
+/** The ID of the object that a request path addresses. */
+const ADDRESSED_ID = /(?<=\/(?:services|nodes|networks|secrets|configs)\/)[\da-z]{25}\b|\b[\da-z]{25}$/;
 
 /** Returns a function that formats an error. It translates the code unless the manager's detail is more specific. */
 export function useProblemText(): (problem: Problem) => string {
   const t = useTranslations('problems');
-  return (problem) => {
-    const { code, detail } = problem;
-    if (detail !== undefined && (DETAIL_CODES.has(code) || !t.has(code as 'internal'))) {
-      return detail;
-    }
-    return t.has(code as 'internal') ? t(code as 'internal') : (detail ?? problem.title);
+  const { withNames, hasQuorum } = useContext(ClusterContext);
+  return ({ code, title, detail = '', instance = '' }) => {
+    const id = ADDRESSED_ID.exec(instance)?.[0];
+    const isSpecific =
+      code === 'too_large' ||
+      (code === 'not_found' && (id === undefined || withNames(id) !== id)) ||
+      (code === 'unavailable' && hasQuorum());
+    const key = code as 'internal';
+    return t.has(key) && (detail === '' || !isSpecific) ? t(key) : withNames(detail) || title;
   };
-}
-
-/** Returns `messages` for a request that names several objects, where the general message would not say which is missing. */
-export function notFoundDetail(error: unknown): Record<string, string> {
-  const { detail } = toProblem(error);
-  return detail === undefined ? {} : { not_found: detail };
 }
 
 interface InlineProblemProps {
@@ -62,25 +54,27 @@ interface InlineProblemProps {
 /** Shows a request's error next to the control that sent it. */
 export function InlineProblem({ error, padding, messages = {} }: InlineProblemProps) {
   const text = useProblemText();
-  if (error === undefined) {
+  const scope = useContext(ScopeContext);
+  const placed = scope?.error === error ? scope : undefined;
+  if (error === undefined || (placed !== undefined && placed.rest === undefined)) {
     return null;
   }
   const problem = toProblem(error);
   const summary = messages[problem.code] ?? text(problem);
   // The summary of a single field error is that error.
-  const fields = (problem.errors ?? []).filter(
-    ({ path, message }) => summary !== message && summary !== `${path}: ${message}`,
-  );
+  const fields = (placed?.rest ?? problem.errors ?? []).filter(({ message }) => !summary.endsWith(message));
   const alert = (
     <div role="alert" className="tinted tone-bad flex gap-2 rounded-sm border px-3 py-2">
       <StateGlyph glyph="failed" family="bad" className="mt-1" />
       <div className="min-w-0 break-words">
-        <p>{summary}</p>
+        <p>
+          <ServerText text={summary} />
+        </p>
         {fields.length === 0 ? null : (
           <ul className="mt-1 space-y-0.5 text-xs">
             {fields.map((field) => (
               <li key={`${field.path} ${field.message}`}>
-                <code>{field.path}</code> {field.message}
+                <code>{field.path}</code> <ServerText text={field.message} />
               </li>
             ))}
           </ul>

@@ -4,7 +4,6 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
 import { usePolling } from '../../../api/use-polling.ts';
-import { useMutation } from '../../../api/use-request.ts';
 import { ActionDialog } from '../../../ui/dialogs/action-dialog.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useBlocked } from '../../session/blocked.ts';
@@ -24,14 +23,13 @@ export function PlanDialog({ onClose }: { readonly onClose: () => void }) {
     REFRESH_MS,
   );
   const { moves = [], nodes = [], staying = [], isTruncated = false } = data ?? {};
-  const action = useMutation(async () => {
+  const action = async () => {
     const body = { moves: moves.map(({ taskId, toNodeId }) => ({ taskId, toNodeId })) };
     await call('startRebalance', { body }).catch((failure: unknown) => {
       reload();
       throw failure;
     });
-    onClose();
-  });
+  };
   const emptyText = t(data === undefined ? 'planning' : 'balanced');
   return (
     <ActionDialog

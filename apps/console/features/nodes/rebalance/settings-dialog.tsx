@@ -1,13 +1,12 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { RebalanceSettings } from '@skep/model/rebalance';
 
 import { call } from '../../../api/call.ts';
-import { useMutation } from '../../../api/use-request.ts';
 import { Checkbox, TextField } from '../../../ui/controls/field.tsx';
+import { useForm } from '../../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../../ui/dialogs/action-dialog.tsx';
 
 const FIELDS = [
@@ -24,8 +23,8 @@ interface SettingsDialogProps {
 /** Dialog for the automatic mode and its budget. */
 export function SettingsDialog({ settings, onClose }: SettingsDialogProps) {
   const t = useTranslations('rebalance');
-  const [isAutomatic, setAutomatic] = useState(settings.isAutomatic);
-  const [form, setForm] = useState({
+  const { form, field, check } = useForm({
+    isAutomatic: settings.isAutomatic,
     maxConcurrent: String(settings.maxConcurrent),
     maxPerHour: String(settings.maxPerHour),
     stableSeconds: String(Math.round(settings.stableMs / 1000)),
@@ -35,29 +34,23 @@ export function SettingsDialog({ settings, onClose }: SettingsDialogProps) {
       ? undefined
       : t('range', { min, max }),
   );
-  const action = useMutation(async () => {
+  const action = async () => {
     const budget = { maxConcurrent: Number(form.maxConcurrent), maxPerHour: Number(form.maxPerHour) };
     await call('patchRebalanceSettings', {
-      body: { isAutomatic, ...budget, stableMs: Number(form.stableSeconds) * 1000 },
+      body: { isAutomatic: form.isAutomatic, ...budget, stableMs: Number(form.stableSeconds) * 1000 },
     });
-    onClose();
-  });
+  };
   return (
     <ActionDialog
       isForm
       title={t('settingsTitle')}
       confirm={t('save')}
       blocked={errors.find((error) => error !== undefined)}
-      command={`swarm rebalance --auto ${isAutomatic ? 'on' : 'off'} --max-concurrent ${form.maxConcurrent} --max-per-hour ${form.maxPerHour} --stable-for ${form.stableSeconds}s`}
+      command={`swarm rebalance --auto ${form.isAutomatic ? 'on' : 'off'} --max-concurrent ${form.maxConcurrent} --max-per-hour ${form.maxPerHour} --stable-for ${form.stableSeconds}s`}
       action={action}
       onClose={onClose}
     >
-      <Checkbox
-        label={t('automatic')}
-        hint={t('automaticHint')}
-        checked={isAutomatic}
-        onChange={setAutomatic}
-      />
+      <Checkbox label={t('automatic')} hint={t('automaticHint')} {...check('isAutomatic')} />
       {FIELDS.map(({ name }, index) => (
         <TextField
           key={name}
@@ -65,8 +58,7 @@ export function SettingsDialog({ settings, onClose }: SettingsDialogProps) {
           error={errors[index]}
           mono
           className="max-w-40"
-          value={form[name]}
-          onChange={(text) => setForm({ ...form, [name]: text })}
+          {...field(name)}
         />
       ))}
     </ActionDialog>

@@ -6,39 +6,35 @@ import { useRows } from '../../../live/live.tsx';
 import { nodeName } from '../../../live/rows.ts';
 import { Checkbox, TextAreaField, TextField } from '../../../ui/controls/field.tsx';
 import { SelectField } from '../../../ui/controls/select-field.tsx';
+import { bindForm, type FormState } from '../../../ui/controls/use-form.ts';
 import { useDuration } from '../../../ui/format/quantity.tsx';
 import { POLL_INTERVALS_MS, hasInvalidTimeout, type GitForm } from './git-form.ts';
 
 interface GitFieldsProps {
   readonly form: GitForm;
   readonly onChange: (form: GitForm) => void;
-  /** Error messages by request field. */
-  readonly errors: Readonly<Record<string, string>>;
   /** Names of the variables that already have stored values. */
   readonly storedVariables: readonly string[];
 }
 
 /** Form fields for the repository, credentials, Compose files, poll interval and builds. */
-export function GitFields({ form, onChange, errors, storedVariables }: GitFieldsProps) {
+export function GitFields({ form, onChange, storedVariables }: GitFieldsProps) {
   const t = useTranslations('stackGit');
   const duration = useDuration();
-  const change = (part: Partial<GitForm>) => {
-    onChange({ ...form, ...part });
-  };
+  const state = bindForm(form, (part) => onChange({ ...form, ...part }));
+  const { change, field, check } = state;
   const { removedVariables: removed = [] } = form;
   // Include an interval that was set through the CLI.
   const intervals = [...new Set([...POLL_INTERVALS_MS, form.pollIntervalMs])].sort((a, b) => a - b);
   return (
     <>
-      <RepositoryFields form={form} errors={errors} change={change} />
+      <RepositoryFields {...state} />
       <TextAreaField
         label={t('paths')}
         hint={t('pathsHint')}
-        error={errors['paths']}
         rows={2}
         example="deploy/compose.yaml"
-        value={form.paths}
-        onChange={(text) => change({ paths: text })}
+        {...field('paths')}
       />
       <TextAreaField
         label={t('variables')}
@@ -47,11 +43,9 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
             ? t('variablesHint')
             : t('variablesStored', { names: storedVariables.join(', ') })
         }
-        error={errors['variables']}
         rows={2}
         example="TAG=1.4"
-        value={form.variables}
-        onChange={(text) => change({ variables: text })}
+        {...field('variables')}
       />
       <div className="flex flex-wrap gap-x-6 gap-y-2 wrap-anywhere empty:hidden">
         {storedVariables.map((name) => (
@@ -70,31 +64,20 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
       <SelectField
         label={t('pollInterval')}
         className="max-w-72"
-        value={form.pollIntervalMs}
+        {...field('pollIntervalMs')}
         values={intervals}
         name={(each) => (each === 0 ? t('manual') : t('everyPeriod', { period: duration(each) }))}
-        onChange={(pollIntervalMs) => change({ pollIntervalMs })}
       />
-      <Checkbox
-        label={t('prune')}
-        hint={t('pruneHint')}
-        checked={form.isPruning}
-        onChange={(isPruning) => change({ isPruning })}
-      />
-      <BuildFields form={form} error={errors['build']} change={change} />
+      <Checkbox label={t('prune')} hint={t('pruneHint')} {...check('isPruning')} />
+      <BuildFields {...state} />
     </>
   );
 }
 
 type RepositoryForm = Pick<GitForm, 'address' | 'ref' | 'secret'>;
 
-interface RepositoryFieldsProps extends Pick<GitFieldsProps, 'errors'> {
-  readonly form: RepositoryForm;
-  readonly change: (part: Partial<RepositoryForm>) => void;
-}
-
 /** Form fields for a repository's URL, branch and credentials. */
-export function RepositoryFields({ form, errors, change }: RepositoryFieldsProps) {
+export function RepositoryFields({ form, field }: Pick<FormState<RepositoryForm>, 'form' | 'field'>) {
   const t = useTranslations('stackGit');
   const secrets = useRows('secrets');
   const names = [...new Set([form.secret, ...secrets.map(({ spec }) => spec.name)])].filter(
@@ -105,44 +88,27 @@ export function RepositoryFields({ form, errors, change }: RepositoryFieldsProps
       <TextField
         label={t('address')}
         hint={t('addressHint')}
-        error={errors['address']}
         mono
         inputMode="url"
         example="https://git.example.com/team/shop.git"
-        value={form.address}
-        onChange={(text) => change({ address: text })}
+        {...field('address')}
+        path="address url"
       />
       <div className="grid gap-4 sm:grid-cols-2">
-        <TextField
-          label={t('ref')}
-          hint={t('refHint')}
-          error={errors['ref']}
-          mono
-          example="main"
-          value={form.ref}
-          onChange={(text) => change({ ref: text })}
-        />
+        <TextField label={t('ref')} hint={t('refHint')} mono example="main" {...field('ref')} />
         <SelectField
           label={t('secret')}
           hint={t('secretHint')}
-          error={errors['secret']}
-          value={form.secret}
+          {...field('secret')}
           values={['', ...names.toSorted()]}
           name={(name) => (name === '' ? t('noSecret') : name)}
-          onChange={(secret) => change({ secret })}
         />
       </div>
     </>
   );
 }
 
-interface BuildFieldsProps {
-  readonly form: GitForm;
-  readonly error: string | undefined;
-  readonly change: (part: Partial<GitForm>) => void;
-}
-
-function BuildFields({ form, error, change }: BuildFieldsProps) {
+function BuildFields({ form, field, check }: FormState<GitForm>) {
   const t = useTranslations('stackGit');
   const nodes = useRows('nodes');
   // The CLI can store a node ID, or the name of a node that has since been removed.
@@ -150,22 +116,15 @@ function BuildFields({ form, error, change }: BuildFieldsProps) {
   const others = nodes.map(nodeName).filter((name) => name !== nameOf(form.buildNode));
   return (
     <>
-      <Checkbox
-        label={t('build')}
-        hint={t('buildHint')}
-        error={error}
-        checked={form.isBuilding}
-        onChange={(isBuilding) => change({ isBuilding })}
-      />
+      <Checkbox label={t('build')} hint={t('buildHint')} {...check('isBuilding')} path="build" />
       {form.isBuilding ? (
         <div className="grid gap-4 pl-6 sm:grid-cols-2">
           <SelectField
             label={t('buildNode')}
             hint={t('buildNodeHint')}
-            value={form.buildNode}
+            {...field('buildNode')}
             values={[...new Set(['', form.buildNode, ...others])].toSorted()}
             name={(ref) => (ref === '' ? t('defaultNode') : nameOf(ref))}
-            onChange={(buildNode) => change({ buildNode })}
           />
           <TextField
             label={t('buildTimeout')}
@@ -174,8 +133,7 @@ function BuildFields({ form, error, change }: BuildFieldsProps) {
             mono
             autoCapitalize="none"
             example="30m"
-            value={form.buildTimeout}
-            onChange={(buildTimeout) => change({ buildTimeout })}
+            {...field('buildTimeout')}
           />
         </div>
       ) : null}

@@ -16,7 +16,7 @@ import { Button } from '../../../ui/controls/button.tsx';
 import { Form } from '../../../ui/controls/form.tsx';
 import { Banner, Panel } from '../../../ui/layout/panel.tsx';
 import { Loading } from '../../../ui/layout/states.tsx';
-import { InlineProblem, errorsByField } from '../../../ui/status/problem.tsx';
+import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { StackBuilds } from '../../builds/stack-builds.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { useUserDraft } from '../../session/use-user-draft.ts';
@@ -132,11 +132,11 @@ function GitSetupForm({ name: fixedName, view, draft, value, onCancel, onDone }:
     }
     onCancel?.();
   };
-  const errors = { ...errorsByField(plan.error), ...errorsByField(action.error) };
   return (
     <Form
       className="grid min-h-0 flex-1 content-start items-start gap-4 px-4 py-4 sm:px-6 lg:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]"
       canSubmit={plan.invalid === undefined && !plan.isSameSource && !action.isBusy}
+      error={action.error ?? plan.error}
       onSubmit={plan.request}
     >
       {status === undefined ? null : (
@@ -153,7 +153,6 @@ function GitSetupForm({ name: fixedName, view, draft, value, onCancel, onDone }:
         <GitFields
           form={form}
           onChange={(next) => draft.set({ ...value, form: next })}
-          errors={errors}
           storedVariables={base?.variables ?? []}
         />
       </fieldset>

@@ -5,6 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import type { StackGitView } from '@skep/contract';
 
+import { ServerText } from '../../../ui/controls/problem-scope.tsx';
 import { RelTime } from '../../../ui/format/quantity.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
 
@@ -39,7 +40,9 @@ export function SyncErrorBanner({ error, actions }: SyncErrorBannerProps) {
   return (
     <Banner tone="bad" role="alert" actions={actions}>
       <p className="font-semibold">{t('syncFailed')}</p>
-      <p className="break-words whitespace-pre-line">{error.message}</p>
+      <p className="break-words whitespace-pre-line">
+        <ServerText text={error.message} />
+      </p>
       <p className="text-xs text-muted">
         {t('detected')} <RelTime atMs={error.sinceMs} />
       </p>

@@ -13,7 +13,7 @@ import { SelectField } from '../../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../../ui/dialogs/action-dialog.tsx';
 import { Banner, Fact, FactsPanel, Warnings } from '../../../ui/layout/panel.tsx';
 import { Loading } from '../../../ui/layout/states.tsx';
-import { InlineProblem, notFoundDetail } from '../../../ui/status/problem.tsx';
+import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useProjects } from '../../session/session.tsx';
 
 interface MoveDialogProps {
@@ -53,6 +53,7 @@ export function MoveDialog({ stack, onStarted, onClose }: MoveDialogProps) {
       confirm={t('confirm')}
       blocked={plan === undefined ? t('needsPlan') : undefined}
       action={dryRun.error === undefined ? action : { ...action, error: undefined }}
+      planError={dryRun.error}
       command={`swarm stack move ${stack} --to ${to}`}
       onClose={onClose}
     >
@@ -68,7 +69,7 @@ export function MoveDialog({ stack, onStarted, onClose }: MoveDialogProps) {
       />
       <div aria-busy={dryRun.isLoading} className="space-y-3">
         {dryRun.isLoading ? <Loading rows={3} /> : null}
-        <InlineProblem error={dryRun.error} messages={notFoundDetail(dryRun.error)} />
+        <InlineProblem error={dryRun.error} />
         {dryRun.error === undefined ? null : <Button onClick={dryRun.reload}>{t('planAgain')}</Button>}
         {plan === undefined ? null : <MovePlan plan={plan} />}
       </div>

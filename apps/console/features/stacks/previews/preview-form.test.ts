@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { formOf, invalidFields, patchOf, webUrlOf } from './preview-form.ts';
+import { commandOf, formOf, invalidFields, patchOf, webUrlOf } from './preview-form.ts';
 
 const initial = formOf({
   domain: 'preview.example.com',
@@ -46,4 +46,20 @@ test('reports values that are out of range, and half of a scrub', () => {
 test('only http and https URLs become links', () => {
   const urls = ['https://a.example.com/1', 'data:text/html,a', '//a.example.com', 'https://', undefined];
   expect(urls.flatMap((url) => webUrlOf(url) ?? [])).toEqual(['https://a.example.com/1']);
+});
+
+test('the CLI command has the changed settings, and no secret', () => {
+  const initial = formOf(null);
+  const changed = {
+    domain: 'p.example.com',
+    token: 's3cret',
+    branches: 'feature/* fix',
+    variableChanges: 'KEY=s3cret',
+  };
+  expect(commandOf('shop', patchOf({ ...initial, ...changed, expireAfterMs: '2d' }, initial))).toBe(
+    `swarm preview enable --domain p.example.com --token-file - --branch 'feature/*' --branch fix --env KEY="$KEY" --expire-after 2d shop`,
+  );
+  expect(commandOf('shop', { token: null, pullRequests: false, branches: [], seed: null })).toBe(
+    'swarm preview enable --no-token --no-pull-requests --no-branch --no-seed shop',
+  );
 });

@@ -1,5 +1,7 @@
 import type { BodyOf, PreviewsView } from '@skep/contract';
+import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 
+import { durationInput } from '../../../edit/changes/value-text.ts';
 import { durationIn, durationText } from '../../../ui/format/duration-field.ts';
 import { valuesOf } from '../git/git-form.ts';
 
@@ -114,6 +116,47 @@ export function patchOf(form: PreviewForm, initial: PreviewForm): Patch {
       ([key, value]) => value !== undefined && JSON.stringify(value) !== JSON.stringify(before[key]),
     ),
   );
+}
+
+/** Returns the CLI command for a patch. It has neither the token nor the values of variables. */
+export function commandOf(stack: string, { seed, variableChanges = {}, ...patch }: Patch): string {
+  const flag = (name: string, value: string | number | boolean | null | undefined): string[] => {
+    if (typeof value === 'string' || typeof value === 'number') {
+      return [`--${name} ${shellQuoteIfNeeded(String(value))}`];
+    }
+    return value === undefined ? [] : [`--${value === true ? '' : 'no-'}${name}`];
+  };
+  const list = (name: string, values: readonly string[] | null | undefined) =>
+    values === null || values?.length === 0
+      ? flag(name, null)
+      : (values ?? []).flatMap((value) => flag(name, value));
+  const duration = (ms: number | undefined) => (ms === undefined ? ms : durationInput(ms));
+  return [
+    'swarm preview enable',
+    flag('domain', patch.domain),
+    patch.token === null ? '--no-token' : flag('token-file', patch.token && '-'),
+    flag('forge', patch.forge),
+    flag('api-url', patch.apiUrl),
+    flag('into', patch.project),
+    flag('pull-requests', patch.pullRequests),
+    flag('base-branch', patch.baseBranch),
+    list('branch', patch.branches),
+    list('path', patch.paths),
+    Object.entries(variableChanges).map(([name, value]) =>
+      value === null ? `--env-rm ${name}` : `--env ${name}="$${name}"`,
+    ),
+    flag('max', patch.maxCount),
+    flag('expire-after', duration(patch.expireAfterMs)),
+    flag('sleep-after', duration(patch.sleepAfterMs)),
+    flag('basic-auth', patch.basicAuth),
+    flag('seed', seed && seed.stack),
+    seed
+      ? [...flag('scrub', seed.scrub?.command ?? null), ...flag('scrub-service', seed.scrub?.service)]
+      : [],
+    stack,
+  ]
+    .flat()
+    .join(' ');
 }
 
 /** Returns the fields that are missing or invalid, in the order of the dialog. */

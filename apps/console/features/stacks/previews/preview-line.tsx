@@ -141,9 +141,7 @@ function Actions({ stack, item, onChanged }: PreviewProps) {
     confirm: t('confirmApprove'),
     tone: 'primary',
     command: `swarm preview approve --commit ${commit} ${args}`,
-    act: async () => {
-      await syncedCall('approvePreview', { params, body: { commit } }).finally(onChanged);
-    },
+    act: () => syncedCall('approvePreview', { params, body: { commit } }).finally(onChanged),
     children: (
       <>
         <Banner tone="warn">{t('forkWarning')}</Banner>

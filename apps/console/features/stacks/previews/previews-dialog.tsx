@@ -4,13 +4,13 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useSyncedCall } from '../../../api/call.ts';
-import { useMutation } from '../../../api/use-request.ts';
 import { Checkbox, TextAreaField, TextField } from '../../../ui/controls/field.tsx';
 import { FoldedFields } from '../../../ui/controls/folded-fields.tsx';
 import { SelectField } from '../../../ui/controls/select-field.tsx';
+import { useForm } from '../../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../../ui/dialogs/action-dialog.tsx';
-import { errorsByField } from '../../../ui/status/problem.tsx';
 import {
+  commandOf,
   formOf,
   invalidFields,
   patchOf,
@@ -34,31 +34,22 @@ export function PreviewsDialog({ stack, settings, onSaved, onClose }: PreviewsDi
   const t = useTranslations('previews');
   const syncedCall = useSyncedCall();
   const [initial] = useState(formOf(settings));
-  const [form, setForm] = useState(initial);
+  const { form, change, field, check } = useForm(initial);
   const body = patchOf(form, initial);
-  const action = useMutation(async () => {
+  const action = async () => {
     await syncedCall('updatePreviews', { params: { stack }, body });
     onSaved();
-    onClose();
-  });
+  };
   const hasToken = settings?.forge !== undefined;
   const invalid = invalidFields(form, hasToken);
   // A field that is still empty blocks the button without a message, unless it is folded.
-  const shown = invalid.filter((field) => form[field] !== '' || !MAIN_FIELDS.includes(field));
-  const errors: Partial<Record<string, string>> = {
-    ...errorsByField(action.error),
-    ...Object.fromEntries(shown.map((field) => [field, t(`errors.${field}`)])),
-  };
-  const change = (changed: Partial<PreviewForm>) => {
-    action.clear();
-    setForm({ ...form, ...changed });
-  };
-  const bind = (field: TextKey) => ({
-    label: t(`fields.${field}`),
-    hint: t(`hints.${field}`),
-    error: errors[field],
-    value: form[field],
-    onChange: (text: string) => change({ [field]: text }),
+  const shown = invalid.filter((key) => form[key] !== '' || !MAIN_FIELDS.includes(key));
+  const errors = Object.fromEntries(shown.map((key) => [key, t(`errors.${key}`)]));
+  const bind = (key: TextKey) => ({
+    ...field(key),
+    label: t(`fields.${key}`),
+    hint: t(`hints.${key}`),
+    error: errors[key],
   });
   const unchanged = Object.keys(body).length === 0 ? t('unchanged') : undefined;
   return (
@@ -69,16 +60,11 @@ export function PreviewsDialog({ stack, settings, onSaved, onClose }: PreviewsDi
       confirm={t(settings === null ? 'confirmOn' : 'save')}
       blocked={invalid[0] === undefined ? unchanged : t(`errors.${invalid[0]}`)}
       action={action}
+      command={commandOf(stack, body)}
       onClose={onClose}
     >
       <TextField {...bind('domain')} example="preview.example.com" mono autoFocus autoCapitalize="none" />
-      <Checkbox
-        label={t('pullRequests')}
-        hint={t('pullRequestsHint')}
-        error={errors['pullRequests']}
-        checked={form.pullRequests}
-        onChange={(pullRequests) => change({ pullRequests })}
-      />
+      <Checkbox label={t('pullRequests')} hint={t('pullRequestsHint')} {...check('pullRequests')} />
       <div className="grid gap-3 sm:grid-cols-2">
         <TextField
           {...bind('token')}
@@ -90,15 +76,13 @@ export function PreviewsDialog({ stack, settings, onSaved, onClose }: PreviewsDi
         <SelectField<PreviewForm['forge']>
           label={t('forge')}
           hint={t('forgeHint')}
-          error={errors['forge']}
-          value={form.forge}
+          {...field('forge')}
           values={hasToken ? FORGES : ['auto', ...FORGES]}
           name={(forge) => t(`forges.${forge}`)}
-          onChange={(forge) => change({ forge })}
         />
       </div>
       <TextField {...bind('branches')} example="feature/*" mono autoCapitalize="none" />
-      <FoldedFields isInvalid={Object.keys(errors).some((field) => !MAIN_FIELDS.includes(field))}>
+      <FoldedFields isInvalid={Object.keys(errors).some((key) => !MAIN_FIELDS.includes(key))}>
         <AdvancedFields settings={settings} form={form} bind={bind} change={change} />
       </FoldedFields>
     </ActionDialog>
@@ -107,7 +91,9 @@ export function PreviewsDialog({ stack, settings, onSaved, onClose }: PreviewsDi
 
 interface AdvancedFieldsProps extends Pick<PreviewsDialogProps, 'settings'> {
   readonly form: PreviewForm;
-  readonly bind: (field: TextKey) => Parameters<typeof TextAreaField>[0];
+  readonly bind: (
+    field: TextKey,
+  ) => Pick<Parameters<typeof TextAreaField>[0], 'label' | 'value' | 'onChange'>;
   readonly change: (changed: Partial<PreviewForm>) => void;
 }
 
@@ -115,10 +101,7 @@ function AdvancedFields({ settings, form, bind, change }: AdvancedFieldsProps) {
   const t = useTranslations('previews');
   const g = useTranslations('stackGit');
   const { removedVariables: removed } = form;
-  const text = (field: TextKey) => {
-    const { label, hint, error, value, onChange } = bind(field);
-    return <TextField key={field} {...{ label, hint, error, value, onChange }} mono autoCapitalize="none" />;
-  };
+  const text = (key: TextKey) => <TextField key={key} {...bind(key)} mono autoCapitalize="none" />;
   return (
     <>
       <div className="grid gap-x-3 gap-y-4 sm:grid-cols-2">

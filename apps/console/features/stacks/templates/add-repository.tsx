@@ -1,13 +1,11 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../../api/call.ts';
-import { useMutation } from '../../../api/use-request.ts';
 import { TextField } from '../../../ui/controls/field.tsx';
+import { useForm } from '../../../ui/controls/use-form.ts';
 import { ActionDialog } from '../../../ui/dialogs/action-dialog.tsx';
-import { errorsByField } from '../../../ui/status/problem.tsx';
 import { RepositoryFields } from '../git/git-fields.tsx';
 
 const EMPTY = { name: '', address: '', ref: '', secret: '', path: '' };
@@ -22,10 +20,9 @@ export function AddRepository({ onClose, onAdded }: AddRepositoryProps) {
   const t = useTranslations('templates.repositories');
   const c = useTranslations('common');
   const g = useTranslations('stackGit');
-  const [form, setForm] = useState(EMPTY);
-  const change = (part: Partial<typeof EMPTY>) => setForm({ ...form, ...part });
+  const { form, field } = useForm(EMPTY);
   const [name, url, ref, path] = [form.name.trim(), form.address.trim(), form.ref.trim(), form.path.trim()];
-  const action = useMutation(async () => {
+  const action = async () => {
     await call('createTemplateRepository', {
       body: {
         name,
@@ -36,9 +33,7 @@ export function AddRepository({ onClose, onAdded }: AddRepositoryProps) {
       },
     });
     onAdded();
-    onClose();
-  });
-  const { url: addressError, ...errors } = errorsByField(action.error);
+  };
   return (
     <ActionDialog
       isForm
@@ -53,27 +48,19 @@ export function AddRepository({ onClose, onAdded }: AddRepositoryProps) {
       <TextField
         label={c('name')}
         hint={t('nameHint')}
-        error={errors['name']}
         mono
         autoCapitalize="none"
         example="team"
-        value={form.name}
-        onChange={(text) => change({ name: text })}
+        {...field('name')}
       />
-      <RepositoryFields
-        form={form}
-        errors={addressError === undefined ? errors : { ...errors, address: addressError }}
-        change={change}
-      />
+      <RepositoryFields form={form} field={field} />
       <TextField
         label={t('path')}
         hint={t('pathHint')}
-        error={errors['path']}
         mono
         autoCapitalize="none"
         example="templates"
-        value={form.path}
-        onChange={(text) => change({ path: text })}
+        {...field('path')}
       />
     </ActionDialog>
   );

@@ -8,10 +8,10 @@ import type { VolumeFileView, VolumeView } from '@skep/contract';
 
 import { call, operationUrl } from '../../../api/call.ts';
 import { useMutation, useQuery } from '../../../api/use-request.ts';
-import { lazyDialog } from '../../../ui/browser/lazy.tsx';
 import { pickFiles } from '../../../ui/browser/pick-files.ts';
 import { useQueryState } from '../../../ui/browser/query-state.ts';
 import { Button } from '../../../ui/controls/button.tsx';
+import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
 import { Bytes, MutedTime } from '../../../ui/format/quantity.tsx';
 import { Banner, Panel } from '../../../ui/layout/panel.tsx';
 import { Pending } from '../../../ui/layout/states.tsx';
@@ -20,8 +20,6 @@ import { DataTable, type Column } from '../../../ui/table/data-table.tsx';
 import { Allowed } from '../../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../../session/blocked.ts';
 import { joinPath, formatMode, breadcrumbsOf } from './volume-paths.ts';
-
-const ReplaceFiles = lazyDialog(async () => (await import('./replace-files.tsx')).ReplaceFiles);
 
 const ICONS = { file: FileText, folder: Folder, link: Link2, other: FileText } as const;
 
@@ -46,10 +44,8 @@ function Files({ volume }: { readonly volume: VolumeView }) {
   );
   // Keep the listing during a reload of the same directory, but not when the path changes.
   const folder = query.isLoading && query.data?.path !== path ? undefined : query.data;
-  const [pendingFiles, setPendingFiles] = useState<readonly File[]>([]);
   const [uploadingName, setUploadingName] = useState<string>();
   const upload = useMutation(async (files: readonly File[]) => {
-    setPendingFiles([]);
     try {
       for (const file of files) {
         setUploadingName(file.name);
@@ -64,10 +60,26 @@ function Files({ volume }: { readonly volume: VolumeView }) {
       query.reload();
     }
   });
+  // An incomplete listing cannot rule out that a file exists.
+  const mayExist = (file: File) =>
+    folder === undefined || folder.isTruncated || folder.items.some((item) => item.name === file.name);
+  const replacement = useConfirmation((files: readonly File[]) => ({
+    title: t('replaceTitle', { count: files.filter(mayExist).length }),
+    text: t('replaceText'),
+    confirm: t('replace'),
+    children: (
+      <ul className="mono break-all">
+        {files.filter(mayExist).map((file) => (
+          <li key={file.name}>{file.name}</li>
+        ))}
+      </ul>
+    ),
+    act: () => void upload.run(files),
+  }));
   const choose = async () => {
     const files = await pickFiles({ multiple: true });
-    if (files.some((file) => folder?.items.some((item) => item.name === file.name))) {
-      setPendingFiles(files);
+    if (files.some(mayExist)) {
+      replacement.open(files);
     } else if (files.length > 0) {
       await upload.run(files);
     }
@@ -157,15 +169,7 @@ function Files({ volume }: { readonly volume: VolumeView }) {
           />
         </>
       )}
-      {pendingFiles.length === 0 ? null : (
-        <ReplaceFiles
-          names={pendingFiles
-            .map((file) => file.name)
-            .filter((each) => folder?.items.some((item) => item.name === each))}
-          onClose={() => setPendingFiles([])}
-          onReplace={() => void upload.run(pendingFiles)}
-        />
-      )}
+      {replacement.dialog}
     </Panel>
   );
 }

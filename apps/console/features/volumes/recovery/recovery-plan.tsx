@@ -6,13 +6,14 @@ import { useTranslations } from 'use-intl';
 import type { ResponseOf, VolumePlacementView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
-import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
+import { currentData, useQuery } from '../../../api/use-request.ts';
 import { Passphrase, TargetNode, withFlags } from '../../../components/cluster/transfer-fields.tsx';
 import { useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
 import { Button } from '../../../ui/controls/button.tsx';
-import { CliEquivalent } from '../../../ui/controls/cli-equivalent.tsx';
 import { Checkbox } from '../../../ui/controls/field.tsx';
+import { ServerText } from '../../../ui/controls/problem-scope.tsx';
+import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
 import { RelTime } from '../../../ui/format/quantity.tsx';
 import { EntityLink } from '../../../ui/layout/page.tsx';
 import { Panel, Warnings } from '../../../ui/layout/panel.tsx';
@@ -52,11 +53,21 @@ export function RecoveryPlan({ lost, node, onStarted }: RecoveryPlanProps) {
     (signal) => call('recoverVolumes', { body: { ...body, dryRun: true }, signal }),
   );
   const plan = currentData(dryRun);
-  const startMutation = useMutation(async () => {
-    await call('recoverVolumes', { body: { ...body, ...(passphrase === '' ? {} : { passphrase }) } });
-    onStarted();
-  });
-  const count = waiting.filter((copy) => restoreOf(plan, copy) !== undefined).length;
+  const restorable = waiting.filter((copy) => restoreOf(plan, copy) !== undefined);
+  const count = restorable.length;
+  const confirmation = useConfirmation((names: readonly string[]) => ({
+    title: t('restoreCount', { count: names.length }),
+    text: t('restoreConfirm', { list: names.join(', ') }),
+    confirm: t('verbs.restore'),
+    command: withFlags(`swarm recover ${node === '' ? '' : (lost[0]?.node ?? node)}`.trim(), { to, replace }),
+    children: (
+      <Warnings warnings={[...(replace ? [t('replaceStaleHint')] : []), ...(plan?.warnings ?? [])]} />
+    ),
+    act: async () => {
+      await call('recoverVolumes', { body: { ...body, ...(passphrase === '' ? {} : { passphrase }) } });
+      onStarted();
+    },
+  }));
   return (
     <Panel title={t('lostVolumes')} isFlush>
       <ul className="divide-y divide-line/60">
@@ -78,23 +89,18 @@ export function RecoveryPlan({ lost, node, onStarted }: RecoveryPlanProps) {
             onChange={setReplace}
           />
           <Warnings warnings={plan?.warnings} />
-          <InlineProblem error={startMutation.error ?? dryRun.error} />
+          <InlineProblem error={dryRun.error} />
           <Button
             tone="primary"
-            busy={startMutation.isBusy || dryRun.isLoading}
+            busy={dryRun.isLoading}
             blocked={blocked ?? (count === 0 && !dryRun.isLoading ? t('nothingToRestore') : undefined)}
-            onClick={() => void startMutation.run()}
+            onClick={() => confirmation.open(restorable.map(({ name }) => name))}
           >
             {t('restoreCount', { count })}
           </Button>
-          <CliEquivalent
-            command={withFlags(`swarm recover ${node === '' ? '' : (lost[0]?.node ?? node)}`.trim(), {
-              to,
-              replace,
-            })}
-          />
         </div>
       )}
+      {confirmation.dialog}
     </Panel>
   );
 }
@@ -144,7 +150,9 @@ function LostVolume({ placement, plan }: LostVolumeProps) {
         ) : restore !== undefined ? (
           t('willRestore', { node: restore.to.node })
         ) : skipped === undefined ? null : (
-          <span className="text-bad">{t('cannotRestore', { reason: skipped.reason })}</span>
+          <span className="text-bad">
+            <ServerText text={t('cannotRestore', { reason: skipped.reason })} />
+          </span>
         )}
       </p>
     </li>

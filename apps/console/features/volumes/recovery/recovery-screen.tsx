@@ -105,6 +105,13 @@ function RestoreImages() {
   const backup = backups.data?.items.find(
     ({ error, images = [] }) => error === undefined && images.some((image) => image.error === undefined),
   );
+  const confirmation = useConfirmation((name: string) => ({
+    title: t('restoreImages'),
+    text: t('imagesText'),
+    confirm: t('restoreImages'),
+    command: `swarm backup restore-images ${name}`,
+    act: () => job.start({ type: 'restore-images', name }),
+  }));
   if (backups.data === undefined) {
     return <InlineProblem error={backups.error} />;
   }
@@ -120,13 +127,10 @@ function RestoreImages() {
             <code>{names.join(', ')}</code> · {t('backedUp')} <RelTime atMs={backup.endedAtMs} />
           </p>
           <BackupJobStatus job={job} />
-          <Button
-            blocked={blocked}
-            busy={job.isBusy}
-            onClick={() => job.start({ type: 'restore-images', name: backup.name })}
-          >
+          <Button blocked={blocked} busy={job.isBusy} onClick={() => confirmation.open(backup.name)}>
             {t('restoreImages')}
           </Button>
+          {confirmation.dialog}
         </div>
       )}
     </Panel>
