@@ -73,7 +73,7 @@ test.describe('with failing services', () => {
           ? route.fulfill({ json: { tasks: [{ id: task, problem: 'did not answer in time' }], lines: [] } })
           : route.fallback();
     });
-    await openLive(page, '/');
+    await openLive(page, '/health');
     const line = page.getByRole('listitem').filter({ hasText: 'tick' }).first();
     await line.getByRole('link', { name: 'Explain' }).click();
     await expect(page.getByText('Could not load recent logs: did not answer in time')).toBeVisible();
@@ -85,7 +85,7 @@ test.describe('with failing services', () => {
     page,
     manager,
   }) => {
-    await openLive(page, '/');
+    await openLive(page, '/health');
     const release = await holdScript(page, '"attempts"');
     const loading = page.waitForRequest(/\/task\.txt/);
     const line = page.getByRole('listitem').filter({ hasText: 'tick' }).first();
