@@ -122,7 +122,7 @@ export function ApplicationEditor({ stack, service: only, tab }: ApplicationEdit
       {tab === undefined ? null : (
         <Form
           noValidate
-          className="max-w-5xl space-y-4 px-4 py-4 sm:px-6"
+          className="max-w-5xl space-y-4 px-4 py-4 **:scroll-mb-20 sm:px-6"
           canSubmit={count > 0 && blocked === undefined}
           onSubmit={() => setReviewing(true)}
         >
@@ -151,7 +151,7 @@ export function ApplicationEditor({ stack, service: only, tab }: ApplicationEdit
           aria-label={t('staged')}
           className="sticky -bottom-8 z-10 mt-auto -mb-8 flex flex-wrap items-center gap-2 border-t border-accent bg-raised px-4 py-2 sm:px-6"
         >
-          <p role="status" className="min-w-0 flex-1 basis-48 truncate">
+          <p role="status" className="min-w-0 flex-1 basis-20 truncate">
             <span className="font-semibold">{t('count', { count })}</span>{' '}
             <span className="text-muted">{changed.map(({ service }) => service.spec.name).join(', ')}</span>
           </p>

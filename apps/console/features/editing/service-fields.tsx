@@ -60,8 +60,8 @@ export function ServiceFields({ tab, title, service, form, base, onChange }: Ser
           {tab === 'scaling' || tab === 'schedule' ? (
             <>
               {form.mode === 'job' ? <ScheduleFields {...parts} /> : null}
-              {isReplicated && !hasAutoscaleLabels(spec) ? <ReplicasField {...parts} /> : null}
               {isReplicated ? <AutoscaleFields {...parts} /> : null}
+              {isReplicated && !hasAutoscaleLabels(spec) ? <ReplicasField {...parts} /> : null}
               {hasAutoscaleLabels(service.spec) ? <AutoscaleStatus service={service} /> : null}
               <ResourceFields {...parts} />
               {isReplicated ? <SleepFields {...parts} /> : null}

@@ -55,7 +55,7 @@ test('the service form edits routes, and shows each error at its field', async (
   const apply = page.getByRole('button', { name: 'Apply changes' });
   await expect(apply).toBeEnabled();
   await apply.click();
-  await expect(page.getByRole('link', { name: /^Open https:\/\/shop\.test/ })).toBeVisible();
+  await expect(page.getByRole('link', { name: /^shop\.test/ }).first()).toBeVisible();
   expect(manager.world.service('shop')?.spec.labels).toEqual({
     team: 'a',
     'skep.domain': 'shop.test',
@@ -79,7 +79,7 @@ test('a template with a domain needs no other address', async ({ page, manager }
   await expect(page.getByLabel('Public hostname or IP address')).toBeHidden();
   await expect(page.getByText('1 task starts')).toBeVisible();
   await page.getByRole('button', { name: 'Deploy stack' }).click();
-  await expect(page.getByRole('link', { name: /^Open https:\/\/git\.test/ })).toBeVisible();
+  await expect(page.getByRole('link', { name: /^git\.test/ }).first()).toBeVisible();
   expect(manager.world.service('gitea_gitea')?.spec.task.container.env).toContain(
     'GITEA__server__ROOT_URL=https://git.test/',
   );

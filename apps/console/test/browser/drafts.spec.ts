@@ -131,7 +131,7 @@ test('the Git form keeps its draft, with the variables in memory only', async ({
 });
 
 test('a dialog asks before it discards typed text', async ({ page }) => {
-  await openLive(page, '/services');
+  await openLive(page, '/volumes');
   await page.getByRole('link', { name: /^Networks/ }).click();
   const open = page.getByRole('button', { name: 'Create network' });
   const dialog = page.getByRole('dialog');

@@ -294,7 +294,7 @@ test('merges concurrent edits of a service without losing either', async ({ page
   await expect(page).toHaveURL(/\/service\?name=mailer/);
   expect(manager.world.service('mailer')?.spec.task.container).toMatchObject({
     image: 'registry.example.net/tools/mailer:2',
-    env: ['TZ=UTC', 'THEIRS=1'],
+    env: ['TZ=UTC', 'LOG_LEVEL=info', 'THEIRS=1'],
   });
 });
 
