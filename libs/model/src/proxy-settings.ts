@@ -72,7 +72,8 @@ export function consoleRouteOf({ consoleDomain }: ProxySettings): Route | undefi
         certificate: 'auto',
         allowHttp: false,
         stripPrefix: false,
-        sticky: false,
+        // A browser reads its own writes and loads one build, which two managers do not guarantee.
+        sticky: true,
         allow: [],
         // Backups, volume moves and builds respond when they end.
         timeoutMs: 86_400_000,

@@ -43,6 +43,9 @@ export async function updateLive(
       const added = had.has(server) ? /^New server/ : /^New server|^Already exists/;
       await api.expect(added, `${EXPERIMENTAL} add server ${server} ${definition}`);
       await api.expect(NO_OUTPUT, `enable server ${server}`);
+      if (definition.includes(' check ')) {
+        await api.expect(NO_OUTPUT, `enable health ${server}`);
+      }
     }
   }
   for (const [host, pem] of pems) {

@@ -93,7 +93,7 @@ test('verifies managers, and sends nothing to another host without TLS', () => {
   ];
   const peers = managers.map(({ nodeId }) => ({ nodeId, hostname: '', addr: '', isReady: true }));
   expect(serversOf({ owners: [owner('console', { '': 'skep.test' })], managers, peers })).toEqual([
-    expect.stringMatching(/^127\.0\.0\.1:8377 (?!.*ssl)/),
+    expect.stringMatching(/^127\.0\.0\.1:8377 (?!.* ssl)/),
     expect.stringMatching(/^\[2001:db8::3\]:8377 .* ssl verify required/),
   ]);
 });

@@ -21,6 +21,13 @@ const POOLED = 'pool-max-conn -1 pool-purge-delay 5s';
  */
 const BRIEFLY_POOLED = 'pool-max-conn -1 pool-purge-delay 200ms';
 
+/**
+ * Requests to a manager have no useful timeout, and the leader that would report a lost one may be that manager. So each
+ * proxy checks by itself, and ends the connections to a lost manager. With an explicit `port`, the check uses no TLS, so a
+ * manager that is only busy passes it. A server that is added at run time cannot have `no-check-ssl`.
+ */
+const MANAGER_CHECK = 'check inter 1s fastinter 100ms fall 3 rise 1 on-marked-down shutdown-sessions';
+
 const PROTOCOL_OPTIONS: Readonly<Record<Route['protocol'], string>> = {
   http: BRIEFLY_POOLED,
   h2c: `${POOLED} proto h2`,
@@ -114,10 +121,8 @@ function managerServer(
   ) {
     return [];
   }
-  const target = formatHostPort(
-    nodeId === selfId && natAddresses.includes(host) ? '127.0.0.1' : host,
-    Number(url.port || (isSecure ? 443 : 80)),
-  );
+  const port = Number(url.port || (isSecure ? 443 : 80));
+  const target = formatHostPort(nodeId === selfId && natAddresses.includes(host) ? '127.0.0.1' : host, port);
   const tls = isSecure ? ` ssl verify required ca-file ${CA_FILE}` : '';
-  return [[serverName(nodeId, apiUrl), `${target} ${POOLED}${tls}`]];
+  return [[serverName(nodeId, apiUrl), `${target} ${POOLED} ${MANAGER_CHECK} port ${String(port)}${tls}`]];
 }
