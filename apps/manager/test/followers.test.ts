@@ -40,6 +40,31 @@ test('a follower forwards writes as the same principal and serves reads locally'
   expect(audit?.record).toMatchObject({ actor: { from: '127.0.0.1', via: 'api' } });
 });
 
+test('a write of the console that is resent is applied once, also by the next leader', async () => {
+  const task = { container: { image: 'nginx' } };
+  await leader
+    .local()
+    .call('createService', { body: { name: 'web', task, mode: { type: 'replicated', replicas: 1 } } });
+  const own = { ...(await leader.bearer('admin')), 'x-requested-with': 'console' };
+  const restart = async (server: TestApiServer, id: string) => {
+    const headers = { ...own, 'x-request-id': id };
+    return (await server.request('POST', '/api/v1/services/web/restart', { headers, body: {} })).status;
+  };
+  const gate = Promise.withResolvers<undefined>();
+  cluster.gate = gate.promise;
+  const copies = [restart(leader, 'request-1'), restart(follower, 'request-1')];
+  const rejected = await Promise.race(copies);
+  gate.resolve(undefined);
+  expect((await Promise.all(copies)).toSorted((a, b) => a - b)).toEqual([200, rejected]);
+  expect(rejected).toBeGreaterThanOrEqual(400);
+  cluster.elect(cluster.managers[1]);
+  expect([await restart(follower, 'request-1'), await restart(follower, 'request-2')]).toEqual([
+    rejected,
+    200,
+  ]);
+  expect(cluster.first.view((tx) => tx.byName('service', 'web'))?.spec.task.forceUpdate).toBe(2);
+});
+
 test('a write without `rev` in its body also names the log index that the follower must wait for', async () => {
   const password = 'correct horse battery';
   await leader.local().call('createUser', { body: { name: 'ada', role: 'admin', password } });

@@ -6,7 +6,19 @@ import {
   type NestInterceptor,
 } from '@nestjs/common';
 import type { Request, Response } from 'express';
-import { catchError, defer, from, of, retry, switchMap, tap, throwError, timer, type Observable } from 'rxjs';
+import {
+  catchError,
+  defer,
+  finalize,
+  from,
+  of,
+  retry,
+  switchMap,
+  tap,
+  throwError,
+  timer,
+  type Observable,
+} from 'rxjs';
 
 import {
   CLIENT_VERSION_HEADER,
@@ -38,9 +50,15 @@ export const KNOWN_UNTIL_HEADER = 'x-skep-known-until';
 const FAILOVER_RETRIES = 3;
 const FAILOVER_DELAY_MS = 100;
 
+/** The number of recent log entries in which a repeated write of the console is recognized. */
+const REPEAT_WINDOW = 2000;
+
 /** Forwards requests that need the leader, and adds the log index of a write to the response headers. */
 @Injectable()
 export class LeaderInterceptor implements NestInterceptor {
+  /** The request IDs of the console's writes in progress. */
+  readonly #running = new Set<string>();
+
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(LeaderClient) private readonly leader: LeaderClient,
@@ -70,7 +88,7 @@ export class LeaderInterceptor implements NestInterceptor {
     return defer(() => this.#forwardUnlessLeader(request)).pipe(
       switchMap((reply) =>
         reply === undefined
-          ? this.#handle(next, operation, { request, response })
+          ? this.#handleOnce(next, operation, { request, response })
           : relay(response, this.#assertSupported(endpoint, reply)),
       ),
       retry({
@@ -83,6 +101,38 @@ export class LeaderInterceptor implements NestInterceptor {
       }),
       catchError((error: unknown) => (mayFallBack ? next.handle() : throwError(() => error))),
     );
+  }
+
+  /**
+   * Rejects a repeated write of the console. A browser or a proxy resends a request by itself when its connection fails,
+   * and the copy can reach another manager. The audit records are replicated, so a new leader recognizes it too.
+   */
+  #handleOnce(
+    next: CallHandler,
+    operation: Operation,
+    exchange: { readonly request: Request; readonly response: Response },
+  ): Observable<unknown> {
+    const { request } = exchange;
+    if (!ENDPOINTS[operation].isWrite || request.headers['x-requested-with'] !== 'console') {
+      return this.#handle(next, operation, exchange);
+    }
+    const { requestId } = contextOf(request);
+    const isRepeated =
+      this.#running.has(requestId) ||
+      this.controlPlane
+        .historyAfter(this.controlPlane.appliedRev() - REPEAT_WINDOW, Infinity)
+        .some(
+          ({ record }) =>
+            record.type === 'audit' && record.requestId === requestId && record.outcome === 'ok',
+        );
+    if (isRepeated) {
+      throw new SwarmError(
+        'failed_precondition',
+        'the connection was interrupted after the cluster received this change, so it was not repeated; check the current state',
+      );
+    }
+    this.#running.add(requestId);
+    return this.#handle(next, operation, exchange).pipe(finalize(() => this.#running.delete(requestId)));
   }
 
   #handle(
