@@ -55,6 +55,20 @@ export function onUnauthenticated(handler: (() => Promise<void>) | undefined): v
   signIn = handler;
 }
 
+/** The retries last until the state stream has noticed a lost manager. */
+const READ_RETRIES = 3;
+const READ_RETRY_MS = 1_000;
+const pendingReads = new Set<AbortController>();
+let isManagerLost = false;
+
+/** Reports the state of the stream. When it has reconnected, the reads that wait for the lost manager start again. */
+export function setManagerLost(isLost: boolean): void {
+  if (isManagerLost && !isLost) {
+    pendingReads.forEach((read) => read.abort());
+  }
+  isManagerLost = isLost;
+}
+
 /** Returns the URL of a request. Unlike a header, its `project` parameter also works for downloads and WebSockets. */
 export function apiUrl(path: string, query: Query = {}, project = requestProject() ?? ''): string {
   const search = new URLSearchParams();
@@ -89,32 +103,57 @@ export function commandInProject(command: string): string {
       );
 }
 
-async function send(method: Method, path: string, options: RequestOptions): Promise<Response> {
+/** Returns undefined if no manager responds. */
+async function sendOnce(
+  method: Method,
+  path: string,
+  { body, query, project, signal }: RequestOptions,
+  restart: AbortSignal | undefined,
+): Promise<Response | undefined> {
   const headers: Record<string, string> = {
     accept: 'application/json',
     'x-requested-with': 'console',
+    // Browsers and proxies resend a request whose connection fails. The leader applies an ID only once.
+    'x-request-id': crypto.getRandomValues(new Uint32Array(3)).join('-'),
     // The console's language can differ from the browser's.
     'accept-language': document.documentElement.lang,
   };
-  if (options.body !== undefined) {
-    headers['content-type'] = options.body instanceof Blob ? 'application/octet-stream' : 'application/json';
+  if (body !== undefined) {
+    headers['content-type'] = body instanceof Blob ? 'application/octet-stream' : 'application/json';
   }
-  try {
-    return await fetch(apiUrl(path, options.query, options.project), {
-      method,
-      headers,
-      credentials: 'same-origin',
-      ...(options.body === undefined
-        ? {}
-        : { body: options.body instanceof Blob ? options.body : JSON.stringify(options.body) }),
-      ...(options.signal === undefined ? {} : { signal: options.signal }),
-    });
-  } catch (error: unknown) {
-    if (error instanceof DOMException && error.name === 'AbortError') {
-      throw error;
-    }
-    throw new ApiError({ title: 'No answer', status: 0, code: 'unreachable' });
+  const response = await fetch(apiUrl(path, query, project), {
+    method,
+    headers,
+    credentials: 'same-origin',
+    ...(body === undefined ? {} : { body: body instanceof Blob ? body : JSON.stringify(body) }),
+    signal: AbortSignal.any([signal, restart].filter((each) => each !== undefined)),
+  }).catch(() => undefined);
+  // A manager's errors are JSON. Other responses with these codes come from a proxy that has lost the manager.
+  const isJson = response?.headers.get('content-type')?.includes('json') === true;
+  return !isJson && [502, 503, 504].includes(response?.status ?? 0) ? undefined : response;
+}
+
+/** Retries a read until a manager responds. A write is never retried, because it may have been applied. */
+async function send(method: Method, path: string, options: RequestOptions, retries = 0): Promise<Response> {
+  // A plan is a POST that changes nothing.
+  const isRead = method === 'GET' || path === '/plan';
+  const restart = new AbortController();
+  pendingReads.add(restart);
+  const response = await sendOnce(method, path, options, isRead ? restart.signal : undefined);
+  pendingReads.delete(restart);
+  if (response !== undefined) {
+    return response;
   }
+  const abort: unknown = options.signal?.reason;
+  if (abort instanceof DOMException && abort.name === 'AbortError') {
+    throw abort;
+  }
+  const isRestarted = restart.signal.aborted;
+  if (!isRead || abort !== undefined || (retries >= READ_RETRIES && !isManagerLost)) {
+    throw new ApiError({ title: 'No response', status: 0, code: isRead ? 'unreachable' : 'unconfirmed' });
+  }
+  await new Promise((resolve) => setTimeout(resolve, isRestarted ? 0 : READ_RETRY_MS));
+  return send(method, path, options, isManagerLost || isRestarted ? 0 : retries + 1);
 }
 
 async function toProblem(response: Response): Promise<Problem> {
@@ -134,7 +173,7 @@ async function toProblem(response: Response): Promise<Problem> {
 }
 
 /**
- * Sends a request to the manager that served this page. If the session has expired, it prompts for sign-in without
+ * Sends a request to the origin of this page. If the session has expired, it prompts for sign-in without
  * leaving the page and retries once, so that no input is lost. Throws {@link ApiError}.
  */
 export async function openResponse(method: Method, path: string, options: RequestOptions): Promise<Response> {

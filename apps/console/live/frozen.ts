@@ -1,13 +1,14 @@
 import { frozenNode, type ServiceSummary } from '@skep/reasons';
 
 import type { NodeRow } from './rows.ts';
-import type { Connection } from './stream-client.ts';
+import { isLost, type Connection } from './stream-client.ts';
 
-/** The stream delivers the stored state, which no leader updates without a quorum. */
-export function toFrozenNode(node: NodeRow, { frozenSinceMs, managers }: Connection): NodeRow {
-  return frozenSinceMs === undefined
-    ? node
-    : frozenNode(node, frozenSinceMs, managers.find(({ id }) => id === node.id)?.reachable);
+/** The stream delivers the stored state, which is not updated without a quorum or without the manager. */
+export function toFrozenNode(node: NodeRow, connection: Connection): NodeRow {
+  const { frozenSinceMs, asOfMs, managers, welcome } = connection;
+  return isLost(connection)
+    ? frozenNode(node, frozenSinceMs ?? asOfMs, node.id === welcome?.node.id ? false : undefined)
+    : frozenNode(node, frozenSinceMs ?? asOfMs, managers.find(({ id }) => id === node.id)?.reachable);
 }
 
 /** Keeps the last known counts and failures of a service, but shows no slot as healthy. */

@@ -9,7 +9,7 @@ import { toFrozenNode, toFrozenSummary } from './frozen.ts';
 import type { Topic } from './protocol.ts';
 import type { NodeRow, RowTypes, TaskRow } from './rows.ts';
 import type { LiveStore } from './store.ts';
-import type { Connection, StreamClient } from './stream-client.ts';
+import { isLost, type Connection, type StreamClient } from './stream-client.ts';
 import { nodeLookup, summariesOf, type SummarisedService, summaryOf } from './summaries.ts';
 import { useHealth, useHealthOf } from './use-health.ts';
 
@@ -42,11 +42,12 @@ export function useConnection(): Connection {
   );
 }
 
-/** Returns the connection while there is no quorum. Otherwise, its changes cause no render. */
+/** Returns the connection while there is no quorum or no manager. Otherwise, its changes cause no render. */
 function useFrozenConnection(isEnabled = true): Connection | undefined {
   const { client } = useLive();
   const subscribe = useCallback((listener: () => void) => client.subscribe(listener), [client]);
-  const read = () => (isEnabled && !client.connection.quorum ? client.connection : undefined);
+  const read = () =>
+    isEnabled && (!client.connection.quorum || isLost(client.connection)) ? client.connection : undefined;
   return useSyncExternalStore(subscribe, read, read);
 }
 

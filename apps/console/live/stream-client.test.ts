@@ -5,7 +5,6 @@ import { LiveStore } from './store.ts';
 import {
   OFFLINE_AFTER_MS,
   RECONNECTING_AFTER_MS,
-  SILENCE_MS,
   StreamClient,
   type SocketHandlers,
 } from './stream-client.ts';
@@ -78,7 +77,7 @@ class Harness {
     this.socket.handlers.onText(JSON.stringify(frame));
   }
 
-  welcome(rev: number, resumed = false): void {
+  welcome(rev: number, resumed = false, fields = {}): void {
     this.socket.handlers.onOpen();
     this.receive({
       t: 'welcome',
@@ -93,6 +92,7 @@ class Harness {
       managers: [{ id: 'm1', name: 'm1', reachable: true, leader: true }],
       quorum: true,
       deps: { db: 'ok', metrics: 'off' },
+      ...fields,
     });
     if (!resumed) {
       TOPICS.forEach((topic) => {
@@ -134,7 +134,7 @@ describe('when the manager dies', () => {
     harness.socket.handlers.onClose();
   });
 
-  test('stays live for three seconds, then reports reconnecting, then offline', () => {
+  test('stays live for a moment, then reports reconnecting, then offline', () => {
     expect(harness.client.connection.freshness).toBe('live');
     harness.advance(RECONNECTING_AFTER_MS);
     expect(harness.client.connection.freshness).toBe('reconnecting');
@@ -171,12 +171,54 @@ describe('when the manager dies', () => {
   });
 });
 
-test('closes a silent socket and reconnects', () => {
+describe('when the manager is silent', () => {
+  beforeEach(() => {
+    harness.client.start();
+    harness.welcome(7);
+  });
+
+  test('stays live while pings get a response', () => {
+    for (let second = 0; second < 20; second += 1) {
+      harness.advance(1_000);
+      expect(harness.socket.sent.pop()).toMatchObject({ t: 'ping' });
+      harness.receive({ t: 'pong', n: 0 });
+    }
+    expect([harness.sockets.length, harness.client.connection.freshness]).toEqual([1, 'live']);
+  });
+
+  test('reports it within three seconds, and is live again after a late response', () => {
+    harness.advance(3_000);
+    expect(harness.client.connection.freshness).toBe('reconnecting');
+    harness.receive({ t: 'pong', n: 0 });
+    expect([harness.sockets.length, harness.client.connection.freshness]).toEqual([1, 'live']);
+  });
+
+  test('replaces the socket, and gives each further attempt more time', () => {
+    const counts = [4_500, 7_000, 2_000, 14_000, 3_000].map((milliseconds) => {
+      harness.advance(milliseconds);
+      return harness.sockets.length;
+    });
+    expect([harness.sockets[0]?.isClosed, counts]).toEqual([true, [2, 2, 3, 3, 4]]);
+  });
+
+  test('does not take a suspended page for a lost manager', () => {
+    harness.timers = harness.timers.map((timer) => ({ ...timer, atMs: timer.atMs + 60_000 }));
+    harness.advance(60_500);
+    expect([harness.sockets.length, harness.client.connection.freshness]).toEqual([1, 'live']);
+  });
+});
+
+test.each([
+  ['behind a domain', 'https://skep.test', 2],
+  ['only behind a domain', undefined, 1],
+])('leaves a manager without a quorum %s', (_name, domainUrl, sockets) => {
   harness.client.start();
-  harness.welcome(7);
-  harness.advance(SILENCE_MS + 2_000);
-  expect(harness.sockets[0]?.isClosed).toBe(true);
-  expect(harness.sockets.length).toBeGreaterThan(1);
+  harness.welcome(7, false, { quorum: false, domainUrl });
+  for (let second = 0; second < 12; second += 1) {
+    harness.advance(1_000);
+    harness.receive({ t: 'pong', n: 0 });
+  }
+  expect(harness.sockets).toHaveLength(sockets);
 });
 
 test('resyncs on the same socket after a revision gap', () => {

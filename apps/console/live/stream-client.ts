@@ -7,7 +7,6 @@ import {
   type ClientFrame,
   type Dependencies,
   type ManagerAddress,
-  type ServerFrame,
   type WelcomeFrame,
 } from './protocol.ts';
 import type { LiveStore } from './store.ts';
@@ -30,6 +29,10 @@ export interface Connection {
   readonly welcome: WelcomeFrame | undefined;
 }
 
+/** Whether the manager does not respond, so that the state is stale. */
+export const isLost = ({ freshness }: Connection): boolean =>
+  freshness === 'reconnecting' || freshness === 'offline';
+
 /** One connection. No handler is called after `close`. */
 export interface Socket {
   /** Does nothing unless the connection is open. */
@@ -48,7 +51,7 @@ export interface StreamEnvironment {
   readonly now: () => number;
   readonly random: () => number;
   readonly setTimer: (run: () => void, delayMs: number) => number;
-  readonly clearTimer: (timer: number) => void;
+  readonly clearTimer: (timer: number | undefined) => void;
 }
 
 export interface StreamClientOptions {
@@ -58,13 +61,18 @@ export interface StreamClientOptions {
   readonly locale: () => string;
 }
 
-export const SILENCE_MS = 12_000;
-export const RECONNECTING_AFTER_MS = 3_000;
+/** A host can vanish without closing the connection, so the client sends a ping after this much silence. */
+const PING_AFTER_MS = 1_000;
+export const RECONNECTING_AFTER_MS = 2_500;
+/** The silence after which a socket is replaced. It doubles with each timeout, so that a slow link can connect. */
+const SILENCE = { baseMs: 4_000, maxMs: 32_000 };
+/** Behind the console's domain, a new connection can reach a manager that has a quorum. */
+const FROZEN_RECONNECT_MS = 10_000;
 export const OFFLINE_AFTER_MS = 30_000;
 export const LAGGING_MS = 500;
 const BACKOFF_BASE_MS = 250;
 const BACKOFF_MAX_MS = 8_000;
-const TICK_MS = 1_000;
+const TICK_MS = 500;
 
 const INITIAL_CONNECTION: Connection = {
   freshness: 'connecting',
@@ -81,7 +89,7 @@ const INITIAL_CONNECTION: Connection = {
 
 /**
  * Maintains the state WebSocket and feeds the store. After a revision gap it sends hello again with the last good
- * revision. It reconnects after `SILENCE_MS` without a frame.
+ * revision. It reconnects if the manager does not respond to a ping.
  */
 export class StreamClient {
   readonly #options: StreamClientOptions;
@@ -95,6 +103,10 @@ export class StreamClient {
   #isWelcomed = false;
   #isStopped = true;
   #silentSinceMs = 0;
+  /** Counted in ticks, so that a busy page or a throttled timer is not taken for a silent manager. */
+  #silentMs = 0;
+  #timeouts = 0;
+  #openedAtMs = 0;
 
   constructor(options: StreamClientOptions) {
     this.#options = options;
@@ -123,15 +135,9 @@ export class StreamClient {
 
   stop(): void {
     this.#isStopped = true;
-    const { clearTimer } = this.#options.environment;
-    if (this.#retryTimer !== undefined) {
-      clearTimer(this.#retryTimer);
-    }
-    if (this.#tickTimer !== undefined) {
-      clearTimer(this.#tickTimer);
-    }
+    this.#options.environment.clearTimer(this.#retryTimer);
+    this.#options.environment.clearTimer(this.#tickTimer);
     this.#retryTimer = undefined;
-    this.#tickTimer = undefined;
     this.#drop();
   }
 
@@ -154,22 +160,15 @@ export class StreamClient {
   }
 
   #open(): void {
-    if (this.#retryTimer !== undefined) {
-      this.#options.environment.clearTimer(this.#retryTimer);
-      this.#retryTimer = undefined;
-    }
+    this.#options.environment.clearTimer(this.#retryTimer);
+    this.#retryTimer = undefined;
     this.#isWelcomed = false;
-    this.#silentSinceMs = this.#options.environment.now();
+    this.#openedAtMs = this.#options.environment.now();
+    this.#silentMs = 0;
     this.#socket = this.#options.environment.connect(STREAM_SUBPROTOCOL, {
-      onOpen: () => {
-        this.#sendHello();
-      },
-      onText: (text) => {
-        this.#receive(text);
-      },
-      onClose: () => {
-        this.#onClose();
-      },
+      onOpen: () => this.#sendHello(),
+      onText: (text) => this.#receive(text),
+      onClose: () => this.#reconnect(),
     });
   }
 
@@ -193,17 +192,14 @@ export class StreamClient {
 
   #receive(text: string): void {
     const now = this.#options.environment.now();
-    this.#silentSinceMs = now;
-    const frame = parseServerFrame(text);
-    if (frame === undefined) {
-      return;
-    }
-    this.#handle(frame, now);
-  }
-
-  #handle(frame: ServerFrame, now: number): void {
     const { store } = this.#options;
-    switch (frame.t) {
+    const frame = parseServerFrame(text);
+    this.#silentSinceMs = now;
+    this.#silentMs = 0;
+    if (this.#isWelcomed) {
+      this.#lostAtMs = undefined;
+    }
+    switch (frame?.t) {
       case 'welcome':
         this.#onWelcome(frame, now);
         break;
@@ -229,11 +225,13 @@ export class StreamClient {
         break;
       case 'bye':
         this.#set({ managers: frame.tryManagers.length > 0 ? frame.tryManagers : this.#connection.managers });
-        this.#drop();
-        this.#retry(frame.retryMs);
+        this.#reconnect(frame.retryMs);
         break;
-      case 'gap':
       case 'pong':
+        this.#timeouts = 0;
+        break;
+      case undefined:
+      case 'gap':
       case 'stats':
       case 'error':
         break;
@@ -265,12 +263,6 @@ export class StreamClient {
     return { quorum, frozenSinceMs: quorum ? undefined : since };
   }
 
-  #onClose(): void {
-    this.#socket = undefined;
-    this.#lostAtMs ??= this.#silentSinceMs;
-    this.#retry();
-  }
-
   #drop(): void {
     const socket = this.#socket;
     this.#socket = undefined;
@@ -278,17 +270,15 @@ export class StreamClient {
     socket?.close();
   }
 
-  /** Schedules a reconnect with exponential backoff and full jitter. */
-  #retry(delayMs?: number): void {
+  /** Closes the socket, and opens another with exponential backoff and full jitter. */
+  #reconnect(delayMs?: number): void {
+    this.#drop();
     const { environment } = this.#options;
     const ceiling = backoffMs(this.#attempts, { baseMs: BACKOFF_BASE_MS, maxMs: BACKOFF_MAX_MS });
     this.#attempts += 1;
     if (this.#retryTimer === undefined && !this.#isStopped) {
       this.#retryTimer = environment.setTimer(
-        () => {
-          this.#retryTimer = undefined;
-          this.#open();
-        },
+        () => this.#open(),
         delayMs ?? Math.ceil(environment.random() * ceiling),
       );
     }
@@ -297,14 +287,26 @@ export class StreamClient {
   #tick(): void {
     const { environment } = this.#options;
     const now = environment.now();
-    if (this.#socket !== undefined && now - this.#silentSinceMs > SILENCE_MS) {
-      this.#drop();
-      this.#retry();
+    if (this.#socket !== undefined) {
+      this.#checkSocket(now);
     }
     this.#updateFreshness(now);
-    this.#tickTimer = environment.setTimer(() => {
-      this.#tick();
-    }, TICK_MS);
+    this.#tickTimer = environment.setTimer(() => this.#tick(), TICK_MS);
+  }
+
+  #checkSocket(now: number): void {
+    const { quorum, welcome } = this.#connection;
+    this.#silentMs += TICK_MS;
+    if (this.#silentMs >= backoffMs(this.#timeouts, SILENCE)) {
+      this.#timeouts += 1;
+      this.#reconnect();
+    } else if (this.#silentMs >= RECONNECTING_AFTER_MS) {
+      this.#lostAtMs ??= this.#silentSinceMs;
+    } else if (this.#silentMs === PING_AFTER_MS) {
+      this.#send({ t: 'ping', n: 0 });
+    } else if (!quorum && welcome?.domainUrl !== undefined && now - this.#openedAtMs > FROZEN_RECONNECT_MS) {
+      this.#reconnect();
+    }
   }
 
   #updateFreshness(now: number): void {
@@ -335,10 +337,9 @@ export class StreamClient {
     const isSame = (Object.keys(change) as (keyof Connection)[]).every(
       (key) => key === 'asOfMs' || Object.is(next[key], this.#connection[key]),
     );
-    // In these states every frame advances `asOfMs`, and that alone must not rerender the page.
-    const isSilent = isSame && ['live', 'frozen', 'connecting'].includes(next.freshness);
-    this.#connection = isSilent ? Object.assign(this.#connection, change) : next;
-    if (!isSilent) {
+    // Every frame advances `asOfMs`, and that alone must not rerender the page.
+    this.#connection = isSame ? Object.assign(this.#connection, change) : next;
+    if (!isSame) {
       for (const listener of this.#listeners) {
         listener();
       }

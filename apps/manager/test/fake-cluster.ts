@@ -251,7 +251,9 @@ export class FakeManager implements ControlPlane {
   }
 
   info(): ManagerInfo {
-    return { nodeId: this.nodeId, raftId: this.raftId, addr: `127.0.0.1:${String(2376 + this.raftId)}` };
+    const { nodeId, raftId } = this;
+    const apiUrl = this.view((tx) => tx.get('node', nodeId))?.manager?.apiUrl;
+    return defined({ nodeId, raftId, addr: `127.0.0.1:${String(2376 + raftId)}`, apiUrl });
   }
 
   onStatus(callback: (status: ControlPlaneStatus) => void): () => void {

@@ -9,6 +9,7 @@ import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { isProblem, overallState, type HealthReport } from '../../live/health.ts';
 import { useConnection } from '../../live/live.tsx';
+import { isLost } from '../../live/stream-client.ts';
 import { publishHealth, useHealth } from '../../live/use-health.ts';
 import { setTabStatus } from '../../ui/browser/tab-status.ts';
 import { useSession } from '../session/session.tsx';
@@ -58,11 +59,11 @@ export function HealthFeed(): null {
     INTERVAL_MS,
     HIDDEN_INTERVAL_MS,
   );
-  const { quorum } = useConnection();
+  const connection = useConnection();
   // While the session is expired, the request waits for the sign-in.
-  const hasFailed = useSession().isSignInOpen || error !== undefined;
+  const hasFailed = useSession().isSignInOpen || isLost(connection) || error !== undefined;
   const received = hasFailed ? 'failed' : statusOf(data);
-  const status = quorum ? received : 'frozen';
+  const status = connection.quorum ? received : 'frozen';
   useEffect(() => {
     publishHealth({ status, error, findings: data?.items ?? [], checks: data?.checks ?? [] });
   }, [status, data, error]);

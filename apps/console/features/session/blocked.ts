@@ -6,6 +6,7 @@ import type { Permission } from '@skep/contract';
 
 import { useProjectSelection } from '../../api/project.ts';
 import { useConnection } from '../../live/live.tsx';
+import { isLost } from '../../live/stream-client.ts';
 import { useMe, useProjects } from './session.tsx';
 
 /** Returns a message if the user lacks the permission, otherwise undefined. */
@@ -29,11 +30,11 @@ export function useForbidden(permission: Permission): string | undefined {
 /** Returns the reason why the cluster accepts no changes (no quorum or disconnected), otherwise undefined. */
 export function useUnavailable(): string | undefined {
   const t = useTranslations('shell.blocked');
-  const { freshness, quorum } = useConnection();
-  if (!quorum) {
-    return t('quorum');
+  const connection = useConnection();
+  if (isLost(connection)) {
+    return t('disconnected');
   }
-  return freshness === 'reconnecting' || freshness === 'offline' ? t('disconnected') : undefined;
+  return connection.quorum ? undefined : t('quorum');
 }
 
 /**

@@ -2,27 +2,37 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { ManagerAddress } from '../../live/protocol.ts';
-import { otherManagers, samePageOn } from './managers.ts';
+import type { ManagerAddress, WelcomeFrame } from '../../live/protocol.ts';
 
-/** Links to the same page on the other managers. They are different origins, so each needs its own sign-in. */
-export function ManagerLinks({ managers }: { readonly managers: readonly ManagerAddress[] }) {
+interface ManagerLinksProps {
+  readonly managers: readonly ManagerAddress[];
+  readonly welcome?: WelcomeFrame | undefined;
+}
+
+/** Links to the same page on the console's domain and the other managers. Each origin needs its own sign-in. */
+export function ManagerLinks({ managers, welcome }: ManagerLinksProps) {
   const t = useTranslations('shell');
-  const others = otherManagers(managers);
-  if (others.length === 0) {
-    return null;
-  }
-  return (
-    <span>
-      {t('continueOn')}{' '}
-      {others.map((manager, index) => (
-        <span key={manager.id}>
-          {index > 0 ? ', ' : ''}
-          <a href={samePageOn(manager.url)} className="font-semibold underline underline-offset-2">
-            {manager.name}
-          </a>
-        </span>
-      ))}
-    </span>
+  const domain = welcome?.domainUrl;
+  const others = [
+    ...(domain === undefined || managers.length < 2 ? [] : [{ name: new URL(domain).host, url: domain }]),
+    ...managers.filter(({ id }) => id !== welcome?.node.id),
+  ].filter(({ url = '' }) => new URL(url, location.origin).origin !== location.origin);
+  const links = () =>
+    others.map(({ name, url }, index) => (
+      <span key={url}>
+        {index > 0 ? ', ' : ''}
+        <a
+          href={new URL(location.pathname + location.search, url).href}
+          className="font-semibold underline underline-offset-2"
+        >
+          {name}
+        </a>
+      </span>
+    ));
+  return others.length === 0 ? null : (
+    <>
+      {t.rich('continueOn', { links })}{' '}
+      {welcome !== undefined && domain === undefined ? t('bars.domainHint') : null}
+    </>
   );
 }

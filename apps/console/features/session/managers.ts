@@ -29,21 +29,3 @@ export function rememberedManagers(): readonly ManagerAddress[] {
     return [];
   }
 }
-
-/** Returns the managers that have a URL, except the one that served this page. */
-export function otherManagers(
-  managers: readonly ManagerAddress[],
-): readonly (ManagerAddress & { readonly url: string })[] {
-  const origin = window.location.origin;
-  return managers.flatMap((manager) => {
-    if (manager.url === undefined || manager.url === '') {
-      return [];
-    }
-    return new URL(manager.url, origin).origin === origin ? [] : [{ ...manager, url: manager.url }];
-  });
-}
-
-/** Returns the URL of the current page on another manager. */
-export function samePageOn(url: string): string {
-  return new URL(`${window.location.pathname}${window.location.search}`, url).href;
-}

@@ -14,9 +14,10 @@ import {
 import type { MeView, Permission, ProjectView, ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { ApiError, onUnauthenticated } from '../../api/http.ts';
+import { ApiError, onUnauthenticated, setManagerLost } from '../../api/http.ts';
 import { setProjectSelection, useProjectSelection } from '../../api/project.ts';
 import { useLive } from '../../live/live.tsx';
+import { isLost } from '../../live/stream-client.ts';
 import { selectionAt } from '../../navigation/project-selection.ts';
 import { ACCESS_CHANGED, rememberedProject, withProjectPermissions } from './project-access.ts';
 
@@ -156,7 +157,10 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
       return undefined;
     }
     client.start();
-    return () => client.stop();
+    return () => {
+      client.stop();
+      setManagerLost(false);
+    };
   }, [state.kind, client]);
 
   useEffect(() => {
@@ -175,11 +179,11 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
     return client.subscribe(() => {
       // A socket rejected for a missing session looks like any other disconnect. A 401 from this request opens the
       // dialog.
-      const isLost = client.connection.freshness === 'reconnecting';
-      if (isLost && !wasLost) {
+      if (isLost(client.connection) && !wasLost) {
         void reloadAccess();
       }
-      wasLost = isLost;
+      wasLost = isLost(client.connection);
+      setManagerLost(wasLost);
     });
   }, [state.kind, client, reloadAccess]);
 

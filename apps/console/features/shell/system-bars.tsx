@@ -1,14 +1,16 @@
 'use client';
 
 import clsx from 'clsx';
-import type { ReactNode } from 'react';
+import { useEffect, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { useConnection } from '../../live/live.tsx';
+import { isLost } from '../../live/stream-client.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { ManagerLinks } from '../session/manager-links.tsx';
+import { useSession } from '../session/session.tsx';
 
 interface Bar {
   readonly key: string;
@@ -22,7 +24,7 @@ const BARS_MAX = 2;
 
 /** Shows up to two banners for conditions that affect the whole console. */
 export function SystemBars() {
-  const bars = [useQuorumBar(), useConnectionBar(), useDatabaseBar(), useBuildBar()].filter(
+  const bars = [useLostManagerBar(), useQuorumBar(), useLagBar(), useDatabaseBar(), useBuildBar()].filter(
     (bar) => bar !== undefined,
   );
   return (
@@ -69,32 +71,40 @@ function useQuorumBar(): Bar | undefined {
   };
 }
 
-function useConnectionBar(): Bar | undefined {
+function useLostManagerBar(): Bar | undefined {
   const t = useTranslations('shell.bars');
   const format = useFormatter();
-  const { freshness, asOfMs, managers, lagMs } = useConnection();
-  if (freshness === 'offline') {
-    const time = format.dateTime(asOfMs, { timeStyle: 'medium', hourCycle: 'h23' });
-    return {
-      key: 'offline',
-      tone: 'bad',
-      role: 'status',
-      text: (
-        <>
-          {asOfMs === 0 ? t('neverConnected') : t('offline', { time })} <ManagerLinks managers={managers} />
-        </>
-      ),
-    };
+  const connection = useConnection();
+  const { freshness, asOfMs, managers, welcome } = connection;
+  const isStale = isLost(connection);
+  // An expired session also ends the stream.
+  const { isSignInOpen } = useSession();
+  useEffect(() => {
+    document.documentElement.toggleAttribute('data-stale', isStale);
+    return () => document.documentElement.removeAttribute('data-stale');
+  }, [isStale]);
+  if (!isStale || isSignInOpen || (welcome === undefined && freshness !== 'offline')) {
+    return undefined;
   }
-  if (lagMs > 2_000 && freshness === 'catching-up') {
-    return {
-      key: 'lag',
-      tone: 'warn',
-      role: 'status',
-      text: t('lag', { lag: format.number(lagMs / 1_000, { maximumFractionDigits: 1 }) }),
-    };
-  }
-  return undefined;
+  const time = format.dateTime(asOfMs, { timeStyle: 'medium', hourCycle: 'h23' });
+  const isOnDomain = welcome?.domainUrl !== undefined && new URL(welcome.domainUrl).host === location.host;
+  const isSwitching = isOnDomain && managers.length > 1 && freshness !== 'offline';
+  const text = (
+    <>
+      {welcome === undefined ? t('neverConnected') : t('offline', { name: welcome.node.name, time })}{' '}
+      {isSwitching ? t('switching') : <ManagerLinks managers={managers} welcome={welcome} />}
+    </>
+  );
+  return { key: 'offline', tone: isSwitching ? 'warn' : 'bad', role: 'alert', text };
+}
+
+function useLagBar(): Bar | undefined {
+  const t = useTranslations('shell.bars');
+  const { freshness, lagMs } = useConnection();
+  const lag = useFormatter().number(lagMs / 1_000, { maximumFractionDigits: 1 });
+  return lagMs > 2_000 && freshness === 'catching-up'
+    ? { key: 'lag', tone: 'warn', role: 'status', text: t('lag', { lag }) }
+    : undefined;
 }
 
 function useDatabaseBar(): Bar | undefined {
@@ -117,15 +127,7 @@ function useBuildBar(): Bar | undefined {
         tone: 'go',
         role: 'status',
         text: t('build'),
-        action: (
-          <Button
-            onClick={() => {
-              window.location.reload();
-            }}
-          >
-            {t('reload')}
-          </Button>
-        ),
+        action: <Button onClick={() => window.location.reload()}>{t('reload')}</Button>,
       }
     : undefined;
 }

@@ -1,7 +1,7 @@
 import type { UsageHistoryView, UsageMark } from '@skep/contract';
 
 import { routes } from '../../navigation/routes.ts';
-import type { ChartData, ChartLine, ChartMark } from '../../ui/charts/chart-model.ts';
+import { maxValue, type ChartData, type ChartLine, type ChartMark } from '../../ui/charts/chart-model.ts';
 
 /** The polling interval matches the resolution of each time range. */
 export const POLL_INTERVALS_MS = {
@@ -75,19 +75,9 @@ export function chartsOf(
   const limitKey = target?.kind === 'node' || target?.kind === 'cluster' ? 'capacity' : 'limit';
   return specs.flatMap(({ name, unit, figures }) => {
     const lines = figures.flatMap((key) => {
-      const samples = series[key];
-      const isShown =
-        key !== HIDDEN_IF_ZERO || samples?.max.some((value) => value !== null && value > 0) === true;
-      return samples === undefined || !isShown
-        ? []
-        : [
-            {
-              key,
-              label: labelOf(key),
-              avg: samples.avg.slice(skipped),
-              max: samples.max.slice(skipped),
-            },
-          ];
+      const { avg = [], max = [] } = series[key] ?? {};
+      const isShown = key === HIDDEN_IF_ZERO ? maxValue([max]) > 0 : avg.length > 0;
+      return isShown ? { key, label: labelOf(key), avg: avg.slice(skipped), max: max.slice(skipped) } : [];
     });
     const amount = name === 'cpu' ? 'cpus' : 'memoryBytes';
     const bounds =
@@ -120,14 +110,10 @@ export function markOf(mark: UsageMark, text: string): ChartMark {
 
 /** Returns the link to a deployment, a service's events, a task or a node. */
 function hrefOf({ target: { kind, id, name } = { kind: '' }, deployment }: UsageMark): string | undefined {
+  const tab = deployment ? { tab: 'deployments', deployment: deployment.id } : { tab: 'events' };
   switch (kind) {
     case 'service':
-      return (
-        name &&
-        routes.service(
-          deployment ? { name, tab: 'deployments', deployment: deployment.id } : { name, tab: 'events' },
-        )
-      );
+      return name === undefined ? undefined : routes.service({ name, ...tab });
     case 'task':
       return id === undefined ? undefined : routes.task({ id });
     case 'node':

@@ -1,9 +1,10 @@
 'use client';
 
+import clsx from 'clsx';
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { QueryOf, UsageHistoryView } from '@skep/contract';
+import type { QueryOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
@@ -65,67 +66,46 @@ export function UsageCharts({ of, isCompact = false, hasTraffic = false }: Usage
 
 /** Shows the requests and the latency of each route of a service. */
 function RouteCharts({ service, range }: { readonly service: string; readonly range: Range }) {
-  return useRouteUsage(service).all.map(({ id }) => (
-    <History key={id} of={{ route: id }} range={range} isCompact={false} />
-  ));
+  return useRouteUsage(service).all.map(({ id }) => <History key={id} of={{ route: id }} range={range} />);
 }
 
-function History({ of, range, isCompact }: Pick<UsageChartsProps, 'of'> & Omit<ChartsProps, 'history'>) {
+function History({ of, range, isCompact = false }: UsageChartsProps & { readonly range: Range }) {
   const t = useTranslations('usage');
   const { data, error, reload } = usePolling(
     `${JSON.stringify(of)} ${range}`,
     (signal) => call('getUsageHistory', { query: { ...of, range, points: POINTS }, signal }),
     POLL_INTERVALS_MS[range],
   );
-  return data === undefined ? (
-    <Pending query={{ error, reload }} errorTitle={t('historyFailed')} rows={6} />
-  ) : (
-    <>
-      <InlineProblem error={error} />
-      <Charts history={data} range={range} isCompact={isCompact} />
-    </>
-  );
-}
-
-interface ChartsProps {
-  readonly history: UsageHistoryView;
-  readonly range: Range;
-  readonly isCompact: boolean;
-}
-
-function Charts({ history, range, isCompact }: ChartsProps) {
-  const t = useTranslations('usage');
-  const { kind, name: target } = history.target;
-  const charts = useMemo(() => chartsOf(history, (key) => t(`lines.${key}`)), [history, t]);
-  const marks = useMarks(history.annotations);
-  const render = (name: (typeof charts)[number]['name']) => (
-    <Chart
-      key={name}
-      title={t(`titles.${name}`, { domain: target })}
-      data={charts.find((each) => each.name === name)?.data}
-      empty={t(kind === 'route' ? 'noRequests' : 'noHistoryText')}
-      marks={marks}
-      file={`${target || 'cluster'}-${name}-${range}`}
-    />
-  );
-  if (isCompact) {
-    return (
-      <div className="grid flex-1 grid-cols-1 gap-4 md:grid-cols-2">{[render('cpu'), render('memory')]}</div>
-    );
+  const charts = useMemo(() => (data ? chartsOf(data, (key) => t(`lines.${key}`)) : []), [data, t]);
+  const marks = useMarks(data?.annotations);
+  if (data === undefined) {
+    return <Pending query={{ error, reload }} errorTitle={t('historyFailed')} rows={6} />;
   }
-  if (charts.length === 0) {
-    return kind === 'route' ? (
-      render('routeRequests')
-    ) : (
-      <Empty title={t('noHistory')}>{t('noHistoryText')}</Empty>
-    );
-  }
+  const { target, recommendation } = data;
+  const available =
+    charts.length === 0 && target.kind === 'route'
+      ? (['routeRequests'] as const)
+      : charts.map(({ name }) => name);
+  const names = isCompact ? (['cpu', 'memory'] as const) : available;
   return (
     <>
-      {history.recommendation === undefined ? null : (
-        <Recommendation name={target} proposal={history.recommendation} />
+      <InlineProblem error={error} />
+      {isCompact || recommendation === undefined ? null : (
+        <Recommendation name={target.name} proposal={recommendation} />
       )}
-      <div className="grid gap-4 lg:grid-cols-2">{charts.map(({ name }) => render(name))}</div>
+      {names.length === 0 ? <Empty title={t('noHistory')}>{t('noHistoryText')}</Empty> : null}
+      <div className={clsx('grid gap-4', isCompact ? 'flex-1 md:grid-cols-2' : 'lg:grid-cols-2')}>
+        {names.map((name) => (
+          <Chart
+            key={name}
+            title={t(`titles.${name}`, { domain: target.name })}
+            data={charts.find((each) => each.name === name)?.data}
+            empty={t(target.kind === 'route' ? 'noRequests' : 'noHistoryText')}
+            marks={marks}
+            file={`${target.name || 'cluster'}-${name}-${range}`}
+          />
+        ))}
+      </div>
     </>
   );
 }

@@ -84,10 +84,13 @@ export class FakeManager {
   readonly logs: FakeLogs;
   readonly #edge: TestApiServer;
   readonly #connections: Connections;
+  readonly #root: string;
+  #follower: TestApiServer | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   private constructor(world: World, options: FakeManagerOptions & { readonly hasPast: boolean }) {
     this.world = world;
+    this.#root = options.root;
     const manager = world.cluster.first;
     this.history = new FakeHistory(manager);
     manager.usageView = fakeUsage(world);
@@ -161,9 +164,18 @@ export class FakeManager {
     this.#connections.destroyAll();
   }
 
+  /** Starts the API server of the second manager, and returns its URL. */
+  async startFollower(): Promise<string> {
+    const [, second = this.world.cluster.first] = this.world.cluster.managers;
+    const config = { consoleDir: this.#root };
+    this.#follower = await TestApiServer.start(second, { database: this.history.asDatabase(), config });
+    return this.#follower.origin;
+  }
+
   async stop(): Promise<void> {
     clearInterval(this.#timer);
     this.#connections.stop();
+    await this.#follower?.stop();
     await this.#edge.stop();
   }
 

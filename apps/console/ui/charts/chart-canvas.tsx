@@ -51,15 +51,11 @@ export function ChartCanvas({ data, formatValue, formatTime, onStep, onWidth }: 
         plot.destroy();
       }
     };
+    const callbacks = { formatValue: valueText, formatTime: timeText, onStep: reportStep };
     const draw = () => {
       destroy();
       plot = new uPlot(
-        optionsOf(data, host, {
-          crosshair: crosshair.current,
-          formatValue: valueText,
-          formatTime: timeText,
-          onStep: reportStep,
-        }),
+        optionsOf(data, host, { ...callbacks, crosshair: crosshair.current }),
         toColumns(data),
         host.querySelector<HTMLElement>('[data-plot]') ?? host,
       );

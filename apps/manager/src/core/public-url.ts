@@ -5,6 +5,11 @@ import { apiUrl, type ManagerConfig } from './config.ts';
 
 /** Returns the base of links that are given to others: the console's domain once it has a certificate, or this manager. */
 export function publicUrl(tx: ReadTx, config: ManagerConfig): string {
+  return consoleDomainUrl(tx) ?? apiUrl(config);
+}
+
+/** Returns the URL of the console's domain, once it has a certificate. */
+export function consoleDomainUrl(tx: ReadTx): string | undefined {
   const settings = proxySettingsOf(tx.cluster());
   const route = consoleRouteOf(settings);
   const domain = route?.domains[0];
@@ -12,5 +17,5 @@ export function publicUrl(tx: ReadTx, config: ManagerConfig): string {
     domain !== undefined &&
     certificateChooser(tx.list('certificate'))(domain.host) !== undefined
     ? urlOf(domain, route, settings)
-    : apiUrl(config);
+    : undefined;
 }

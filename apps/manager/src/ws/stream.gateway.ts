@@ -13,6 +13,7 @@ import { every, type Clock } from '@skep/kernel';
 
 import { permissionsOfPrincipal } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
+import { consoleDomainUrl } from '../core/public-url.ts';
 import { CLOCK, CONSOLE_BUILD, UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { HealthService } from '../health/health.service.ts';
 import { isMaskedFor } from '../masking/mask.ts';
@@ -181,6 +182,7 @@ export class StreamGateway
       user: { principal: principal.id, name: principal.name, role: principal.role },
       project: principal.project,
       managers: health.managers,
+      domainUrl: this.controlPlane.view(consoleDomainUrl),
       quorum: health.quorum,
       frozenSinceMs: health.frozenSinceMs,
       deps: { db: health.deps.db, metrics: health.deps.metrics },

@@ -145,6 +145,8 @@ export type StreamServerFrame =
       readonly isFiltered?: boolean;
       readonly resumed: boolean;
       readonly managers: readonly ManagerView[];
+      /** The URL of the console's domain, behind which a client reconnects to any manager. */
+      readonly domainUrl?: string | undefined;
       readonly quorum: boolean;
       readonly frozenSinceMs?: number | undefined;
       readonly deps: StreamDependencies;
