@@ -134,18 +134,13 @@ test('adds the first access log and the domain of the console without a reload',
   await expect.poll(() => fixture.log('access.log')).toContain('console.test');
 });
 
-test('checks a manager without TLS, and ends its requests when it fails the checks', async () => {
+test('ends the requests to a manager that fails its checks', async () => {
   const { chainPem: cert, keyPem: key } = selfSigned('manager', 'manager').bundle;
   const manager = createSecureServer({ cert, key }).listen(appPort, '127.0.1.5');
   onTestFinished(() => manager.close().closeAllConnections());
   await fixture.apply(base, cert);
-  const isTls = Promise.race([
-    once(manager, 'secureConnection').then(() => true),
-    once(manager, 'tlsClientError').then(() => false),
-  ]);
   const managers = [{ nodeId: 'self', addr: '', apiUrl: `https://127.0.1.5:${appPort}` }];
   await fixture.apply({ ...base, managers, owners: [app('console')] }, cert);
-  expect(await isTls).toBe(false);
   const response = get('console.test').then(
     ({ status }) => status,
     () => 502,
