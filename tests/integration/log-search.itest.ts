@@ -96,6 +96,14 @@ describe('log search', () => {
     expect(lines()).toEqual(lines().map(() => ['tick', [0, 4]]));
   });
 
+  test('--follow prints past and new matches once each', async () => {
+    const options = '--constraint node.hostname==h3 --restart-condition none';
+    await create('once', options, 'for i in 1 2 3 4 5 6; do echo match $i; echo other; sleep 0.5; done');
+    await vi.waitFor(async () => expect(await search('--grep', 'match', 'once')).toContain('match 1'), WAIT);
+    const expected = [1, 2, 3, 4, 5, 6].map((number) => `match ${String(number)}`);
+    expect(await search('--follow', '--grep', 'match', 'once.1')).toEqual(expected);
+  });
+
   test('searches earlier attempts and the retained logs of a removed service', async () => {
     const options = '--constraint node.hostname==h2 --restart-max-attempts 1 --restart-delay 100ms';
     await create('crash', options, 'echo starting; echo "FATAL no database"; exit 1');
