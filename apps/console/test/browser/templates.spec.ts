@@ -62,7 +62,10 @@ test('adds a repository, deploys its template from a draft, and removes it', asy
   await expect(page.getByLabel('Stack name')).toHaveValue('docs');
   await expect(page.getByText('1 task starts').first()).toBeVisible();
   await page.getByRole('button', { name: 'Deploy stack' }).click();
-  await expect(page.getByRole('link', { name: /^Open http/ })).toHaveAttribute('href', /:8099$/);
+  await expect(page.getByRole('definition').first().getByRole('link').first()).toHaveAttribute(
+    'href',
+    /:8099$/,
+  );
 
   await openLive(page, '/stacks/new?way=template&view=repositories');
   await page.getByRole('button', { name: 'Remove repository team' }).click();
