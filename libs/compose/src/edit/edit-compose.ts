@@ -41,7 +41,10 @@ const resource = (path: string): Path => ['deploy', 'resources', ...path.split('
 
 /** The single values of a service, each with the keys that can set it. */
 const FIELDS: readonly (readonly [readonly Path[], (spec: ServiceSpec) => number | string | undefined])[] = [
-  [[['deploy', 'replicas'], ['scale']], ({ mode }) => (mode.type === 'replicated' ? mode.replicas : undefined)],
+  [
+    [['deploy', 'replicas'], ['scale']],
+    ({ mode }) => (mode.type === 'replicated' ? mode.replicas : undefined),
+  ],
   [[resource('limits.cpus'), ['cpus']], ({ task }) => cpusOf(task.resources?.limits?.nanoCpus)],
   [[resource('limits.memory'), ['mem_limit']], ({ task }) => formatSize(task.resources?.limits?.memoryBytes)],
   [[resource('reservations.cpus')], ({ task }) => cpusOf(task.resources?.reservations?.nanoCpus)],
@@ -58,7 +61,10 @@ const secretsOf = ({ task }: ServiceSpec): ReadonlyMap<string, SecretReference> 
   new Map(task.container.secrets?.map((secret) => [secret.file.name, secret]));
 
 /** Returns the entries that differ, with their new values. */
-function changed<T>({ before, after }: ServiceChange, read: (spec: ServiceSpec) => ReadonlyMap<string, T>): [string, T | undefined][] {
+function changed<T>(
+  { before, after }: ServiceChange,
+  read: (spec: ServiceSpec) => ReadonlyMap<string, T>,
+): [string, T | undefined][] {
   const [old, next] = [read(before), read(after)];
   return [...new Set([...next.keys(), ...old.keys()])]
     .filter((key) => JSON.stringify(old.get(key)) !== JSON.stringify(next.get(key)))
@@ -79,8 +85,15 @@ function soleVariableOf(text: string): string | undefined {
 export function editCompose({ stack, source, changes, secrets = new Map() }: ComposeEdit): EditedCompose {
   const editor = new ComposeEditor(stack, source);
   const unmatched = changes.filter((change) => !editor.editService(change)).map(({ after }) => after.name);
-  const externalSecrets = [...secrets].filter(([name, value]) => !editor.setSecretValue(name, value)).map(([name]) => name);
-  return { source: editor.yaml.print(), variables: Object.fromEntries(editor.variables), unmatched, externalSecrets };
+  const externalSecrets = [...secrets]
+    .filter(([name, value]) => !editor.setSecretValue(name, value))
+    .map(([name]) => name);
+  return {
+    source: editor.yaml.print(),
+    variables: Object.fromEntries(editor.variables),
+    unmatched,
+    externalSecrets,
+  };
 }
 
 class ComposeEditor {
@@ -93,7 +106,9 @@ class ComposeEditor {
   constructor(stack: string, source: string) {
     this.yaml = new YamlEditor(source);
     this.#stack = stack;
-    this.#content = ['services', 'secrets', 'configs', 'volumes', 'networks'].map((section) => this.#fingerprint([section])).join();
+    this.#content = ['services', 'secrets', 'configs', 'volumes', 'networks']
+      .map((section) => this.#fingerprint([section]))
+      .join();
   }
 
   #fingerprint(path: Path): string {
@@ -109,14 +124,18 @@ class ComposeEditor {
     }
     const state = (): string => `${String(this.variables.size)} ${this.#fingerprint(['services', key])}`;
     const before = state();
-    const restore = this.yaml.hasAliases ? this.yaml.documents.map((document) => this.#protectOthers(document, key)) : [];
+    const restore = this.yaml.hasAliases
+      ? this.yaml.documents.map((document) => this.#protectOthers(document, key))
+      : [];
     const results = [
       ...changed(change, variablesOf).map(([name, value]) => this.#setVariable(service, name, value)),
       ...changed(change, labelsOf).map(([label, value]) => service.setLabel(label, value)),
       ...FIELDS.filter(([, read]) => read(change.before) !== read(change.after)).map(([paths, read]) =>
         service.setField(paths, read(change.after)?.toString()),
       ),
-      ...changed(change, secretsOf).map(([target, secret]) => service.setSecret(target, secret && this.#secretItem(secret))),
+      ...changed(change, secretsOf).map(([target, secret]) =>
+        service.setSecret(target, secret && this.#secretItem(secret)),
+      ),
     ];
     restore.forEach((run) => run());
     return results.every(Boolean) && state() !== before;
@@ -156,15 +175,24 @@ class ComposeEditor {
     return bare.reduce((sum, count) => sum + count, references.length);
   }
 
-  #declarationsOf(name: string): { readonly document: Document; readonly key: string; readonly isExternal: boolean }[] {
+  #declarationsOf(
+    name: string,
+  ): { readonly document: Document; readonly key: string; readonly isExternal: boolean }[] {
     const project = projectOfName(this.#stack, () => true);
     return this.yaml.documents.flatMap((document) =>
       [...this.yaml.entriesOf(this.yaml.get(document, ['secrets']))].flatMap(([key, node]) => {
         const fields = this.yaml.entriesOf(node);
         const isExternal = fields.has('external') && textOf(fields.get('external')) !== 'false';
-        const explicit = textOf(fields.get('name') ?? this.yaml.entriesOf(fields.get('external')).get('name'));
-        const declared = declaredName(this.#stack, key, { external: { isExternal }, ...(explicit && { name: explicit }) });
-        return [declared, qualifiedName(project, declared)].includes(name) ? [{ document, key, isExternal }] : [];
+        const explicit = textOf(
+          fields.get('name') ?? this.yaml.entriesOf(fields.get('external')).get('name'),
+        );
+        const declared = declaredName(this.#stack, key, {
+          external: { isExternal },
+          ...(explicit && { name: explicit }),
+        });
+        return [declared, qualifiedName(project, declared)].includes(name)
+          ? [{ document, key, isExternal }]
+          : [];
       }),
     );
   }
@@ -178,7 +206,9 @@ class ComposeEditor {
       ...(gid !== '0' && { gid: scalarOf(gid) }),
       ...(mode !== 0o444 && { mode: plainOf(`0${mode.toString(8)}`) }),
     };
-    return Object.keys(fields).length === 0 ? scalarOf(source) : mapOf({ source: scalarOf(source), ...fields });
+    return Object.keys(fields).length === 0
+      ? scalarOf(source)
+      : mapOf({ source: scalarOf(source), ...fields });
   }
 
   #declareExternal(name: string): string {
@@ -193,7 +223,11 @@ class ComposeEditor {
     if (document === undefined) {
       throw new Error('the Compose file has no services');
     }
-    this.yaml.set(document, ['secrets', key], mapOf({ external, ...(key !== name && { name: scalarOf(name) }) }));
+    this.yaml.set(
+      document,
+      ['secrets', key],
+      mapOf({ external, ...(key !== name && { name: scalarOf(name) }) }),
+    );
     return key;
   }
 
@@ -217,7 +251,9 @@ class ComposeEditor {
       return true;
     }
     this.yaml.set(last.document, last.path.with(-1, 'content'), scalarOf(literal(value)));
-    sources.filter(({ field }) => field === 'file').forEach(({ document, path }) => this.yaml.remove(document, path));
+    sources
+      .filter(({ field }) => field === 'file')
+      .forEach(({ document, path }) => this.yaml.remove(document, path));
     return true;
   }
 }

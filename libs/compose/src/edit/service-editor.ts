@@ -39,14 +39,18 @@ export class ServiceEditor {
   }
 
   setVariable(name: string, value: string | undefined): boolean {
-    return write(this.#pairSlots(['environment'], name), value, (text) => this.#addPair(['environment'], name, text));
+    return write(this.#pairSlots(['environment'], name), value, (text) =>
+      this.#addPair(['environment'], name, text),
+    );
   }
 
   /** Writes the first path, unless the file uses one of the others. */
   setField(paths: readonly Path[], value: string | undefined): boolean {
     const [path = []] = paths;
-    return write(paths.flatMap((each) => this.#fieldSlots(each)), value, (text) =>
-      this.#yaml.set(this.#documentFor(path), [...this.#root, ...path], settingOf(text)),
+    return write(
+      paths.flatMap((each) => this.#fieldSlots(each)),
+      value,
+      (text) => this.#yaml.set(this.#documentFor(path), [...this.#root, ...path], settingOf(text)),
     );
   }
 
@@ -100,7 +104,8 @@ export class ServiceEditor {
 
   /** A later document can replace a section, so a new value goes to the last one that has its section. */
   #documentFor([section = '']: Path): Document {
-    const has = (document: Document): boolean => this.#yaml.get(document, [...this.#root, section]) !== undefined;
+    const has = (document: Document): boolean =>
+      this.#yaml.get(document, [...this.#root, section]) !== undefined;
     return this.#documents.findLast(has) ?? (this.#documents[0] as Document);
   }
 
@@ -146,7 +151,8 @@ export class ServiceEditor {
       const list = this.#yaml.own(document, path) as YAMLSeq;
       const old = list.items.findLast((item) => this.#splitItem(item)[0] === name);
       const range = (old as YAMLSeq | undefined)?.range;
-      const added = text === undefined ? [] : [Object.assign(scalarOf(`${name}=${text}`), range && { range })];
+      const added =
+        text === undefined ? [] : [Object.assign(scalarOf(`${name}=${text}`), range && { range })];
       const replace = (item: unknown): unknown[] => (item === old ? added : []);
       list.items = list.items.flatMap((item) => (this.#splitItem(item)[0] === name ? replace(item) : [item]));
       list.items.push(...(old === undefined ? added : []));
@@ -175,7 +181,8 @@ export class ServiceEditor {
   }
 }
 
-const settingOf = (text: string): unknown => /^(?:0|[1-9]\d{0,14}|true|false)$/.test(text) ? plainOf(text) : scalarOf(text);
+const settingOf = (text: string): unknown =>
+  /^(?:0|[1-9]\d{0,14}|true|false)$/.test(text) ? plainOf(text) : scalarOf(text);
 
 /** Sets the slots that take effect, which are those of the last document. Without a value, it removes all slots. */
 function write(slots: readonly Slot[], value: string | undefined, add: (text: string) => void): boolean {

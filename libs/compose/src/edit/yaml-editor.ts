@@ -56,7 +56,9 @@ export class YamlEditor {
   /** @throws Error if the text is not valid YAML. */
   constructor(source: string) {
     const text = source.endsWith('\n') ? source : `${source}\n`;
-    this.documents = [...parseAllDocuments(text, { schema: 'failsafe', uniqueKeys: false, logLevel: 'silent' })];
+    this.documents = [
+      ...parseAllDocuments(text, { schema: 'failsafe', uniqueKeys: false, logLevel: 'silent' }),
+    ];
     const [error] = this.documents.flatMap(({ errors }) => errors);
     if (error !== undefined) {
       throw new Error(`the Compose file is not valid YAML (${error.code})`);
@@ -98,7 +100,10 @@ export class YamlEditor {
     const node = this.resolve(source);
     if (isScalar(node)) {
       const isBlock = node.type?.startsWith('BLOCK') === true || String(node.value).includes('\n');
-      return Object.assign(new Scalar(node.value), { type: isBlock ? Scalar.QUOTE_DOUBLE : node.type, tag: node.tag });
+      return Object.assign(new Scalar(node.value), {
+        type: isBlock ? Scalar.QUOTE_DOUBLE : node.type,
+        tag: node.tag,
+      });
     }
     if (isSeq(node)) {
       const items = node.items.map((item) => this.copy(item));
@@ -112,15 +117,22 @@ export class YamlEditor {
   fingerprint(source: unknown): string {
     const node = this.resolve(source);
     if (isMap(node)) {
-      const entries = [...this.entriesOf(node)].map(([key, value]) => `${JSON.stringify(key)}:${this.fingerprint(value)}`);
+      const entries = [...this.entriesOf(node)].map(
+        ([key, value]) => `${JSON.stringify(key)}:${this.fingerprint(value)}`,
+      );
       return `{${entries.toSorted().join()}}`;
     }
-    return isSeq(node) ? `[${node.items.map((item) => this.fingerprint(item)).join()}]` : JSON.stringify(textOf(node) ?? null);
+    return isSeq(node)
+      ? `[${node.items.map((item) => this.fingerprint(item)).join()}]`
+      : JSON.stringify(textOf(node) ?? null);
   }
 
   /** Returns the collection at a path for modification. Missing ones are created as mappings. */
   own(document: Document, path: Path): YAMLMap | YAMLSeq {
-    return path.reduce((parent, key) => this.#ownChild(parent as YAMLMap, key), document.contents as YAMLMap | YAMLSeq);
+    return path.reduce(
+      (parent, key) => this.#ownChild(parent as YAMLMap, key),
+      document.contents as YAMLMap | YAMLSeq,
+    );
   }
 
   #ownChild(map: YAMLMap, key: string): YAMLMap | YAMLSeq {
@@ -183,11 +195,13 @@ export class YamlEditor {
       const current = aliasTargets(document);
       // An alias keeps its value if its anchor was replaced or removed.
       visit(document, {
-        Alias: (_, alias) => (current.get(alias) === this.resolve(alias) ? undefined : (this.copy(alias) as Scalar)),
+        Alias: (_, alias) =>
+          current.get(alias) === this.resolve(alias) ? undefined : (this.copy(alias) as Scalar),
       });
     }
     const text = this.#printer.print();
-    const contentOf = (editor: YamlEditor): string => editor.documents.map(({ contents }) => editor.fingerprint(contents)).join();
+    const contentOf = (editor: YamlEditor): string =>
+      editor.documents.map(({ contents }) => editor.fingerprint(contents)).join();
     if (contentOf(new YamlEditor(text)) !== contentOf(this)) {
       throw new Error('the layout of the Compose file is not supported');
     }

@@ -1,4 +1,15 @@
-import { Document, Pair, YAMLMap, YAMLSeq, isCollection, isNode, isPair, isScalar, visit, type Node } from 'yaml';
+import {
+  Document,
+  Pair,
+  YAMLMap,
+  YAMLSeq,
+  isCollection,
+  isNode,
+  isPair,
+  isScalar,
+  visit,
+  type Node,
+} from 'yaml';
 
 type Collection = YAMLMap | YAMLSeq;
 
@@ -37,7 +48,10 @@ export class YamlPrinter {
     for (const document of documents) {
       visit(document, {
         Collection: (_, node) => {
-          this.#entries.set(node, node.items.map((item) => this.#entryOf(item)));
+          this.#entries.set(
+            node,
+            node.items.map((item) => this.#entryOf(item)),
+          );
         },
       });
     }
@@ -88,7 +102,8 @@ export class YamlPrinter {
       isCollection(node) &&
       (entries?.length !== node.items.length ||
         entries.some(
-          ({ item, value }, at) => node.items[at] !== item || valueOf(item) !== value || this.#isChanged(value),
+          ({ item, value }, at) =>
+            node.items[at] !== item || valueOf(item) !== value || this.#isChanged(value),
         ))
     );
   }
@@ -115,7 +130,11 @@ export class YamlPrinter {
         position = nextLine(entry.end);
       }
     }
-    const removals = [...remaining].map(({ start, end }) => ({ start: lineStart(start), end: nextLine(end), text: '' }));
+    const removals = [...remaining].map(({ start, end }) => ({
+      start: lineStart(start),
+      end: nextLine(end),
+      text: '',
+    }));
     return [...splices, ...removals];
   }
 

@@ -95,7 +95,7 @@ export function listEnvFile(source: string): EnvEntry[] {
   const entries: EnvEntry[] = [];
   const values = new Map<string, string>();
   let line = 1;
-  for (let position = 0; position < text.length; ) {
+  for (let position = 0; position < text.length;) {
     const statement = statementAt(text, position);
     const { name, value, start, end, problem } = statement;
     if (name !== undefined && value !== undefined) {
@@ -119,7 +119,10 @@ function expandEntry(
     return problem === undefined ? { value } : { value, problem: 'quote' };
   }
   const unset: string[] = [];
-  const expanded = substitute(value, { valueOf: (name) => values.get(name), onUnset: (name) => unset.push(name) });
+  const expanded = substitute(value, {
+    valueOf: (name) => values.get(name),
+    onUnset: (name) => unset.push(name),
+  });
   return unset.length === 0 ? { value: expanded } : { value, problem: 'unset' };
 }
 
