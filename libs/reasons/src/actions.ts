@@ -174,6 +174,7 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   upgrade: text('an upgrade', 'une mise à niveau'),
   upgradePackage: text('an upgrade package', 'un paquet de mise à niveau'),
   usageHistory: text('usage history', 'l’historique de consommation'),
+  trafficHistory: text('traffic history', 'l’historique du trafic'),
   usageTrends: text('usage trends', 'les tendances de consommation'),
   user: text('a user', 'un utilisateur'),
   userSessions: text('the sessions of a user', 'les sessions d’un utilisateur'),
