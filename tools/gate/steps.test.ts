@@ -72,6 +72,7 @@ describe('a target', () => {
       'e2e-console',
       'e2e-data',
       'e2e-health',
+      'e2e-manager-loss',
     ]);
   });
 
