@@ -20,6 +20,13 @@ export interface SocketHandler {
   readonly onClose: (isRefused: boolean) => boolean;
 }
 
+const endings = new Set<() => void>();
+
+/** Treats all connections as lost. One to a host that has vanished would otherwise stay open until TCP gives up. */
+export function dropLogSockets(): void {
+  endings.forEach((end) => end());
+}
+
 /** Sends a request on the log socket, and reconnects with backoff. Returns a function that closes the socket. */
 export function openLogSocket(url: string, handler: SocketHandler): () => void {
   let socket: WebSocket | undefined;
@@ -45,13 +52,19 @@ export function openLogSocket(url: string, handler: SocketHandler): () => void {
       }
       handler.onFrame(frame);
     };
-    current.onclose = () => {
-      if (socket === current && handler.onClose(isRefused && !hasLines)) {
+    const end = () => {
+      endings.delete(end);
+      const isCurrent = socket === current;
+      socket = isCurrent ? undefined : socket;
+      current.close();
+      if (isCurrent && handler.onClose(isRefused && !hasLines)) {
         failures = hasLines ? 0 : failures;
         timer = setTimeout(connect, backoffMs(failures, RETRY));
         failures += 1;
       }
     };
+    endings.add(end);
+    current.onclose = end;
   };
   connect();
   return () => {

@@ -1,4 +1,4 @@
-import { openLogSocket } from './log-socket.ts';
+import { dropLogSockets, openLogSocket } from './log-socket.ts';
 import type { FromWorker, ToWorker } from './messages.ts';
 import { LogSession } from './session.ts';
 import { TaskIndexes } from './task-indexes.ts';
@@ -87,6 +87,9 @@ addEventListener('message', ({ data: message }: MessageEvent<ToWorker>) => {
         replaced ??= session;
         start(open);
       }
+      break;
+    case 'reconnect':
+      dropLogSockets();
       break;
     case 'select':
       open &&= { ...open, select: message.select };

@@ -23,8 +23,8 @@ export type ToWorker =
   | { readonly t: 'open'; readonly url: string; readonly select: LogsSelect; readonly query: LogQuery }
   /** Changes the selection and keeps the lines. */
   | { readonly t: 'select'; readonly select: LogsSelect }
-  /** Loads the next page, or repeats the search. */
-  | { readonly t: 'older' | 'reload' }
+  /** Loads the next page, repeats the search, or replaces the connections. */
+  | { readonly t: 'older' | 'reload' | 'reconnect' }
   | { readonly t: 'window'; readonly from: number; readonly to: number }
   | { readonly t: 'export'; readonly names: readonly string[] };
 

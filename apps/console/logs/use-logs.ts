@@ -5,6 +5,8 @@ import { startTransition, useCallback, useEffect, useEffectEvent, useRef, useSta
 import type { LogsSelect } from '@skep/contract';
 
 import { socketUrl } from '../api/http.ts';
+import { useConnection } from '../live/live.tsx';
+import { isLost } from '../live/stream-client.ts';
 import { INITIAL_STATE, type FromWorker, type LogQuery, type LogsState, type ToWorker } from './messages.ts';
 
 export interface LogsHandle extends LogsState {
@@ -67,6 +69,10 @@ export function useLogs(
   );
   useEffect(() => send({ t: 'select', select: JSON.parse(names) as LogsSelect }), [names, send]);
   useEffect(() => open(socketUrl(path, project), key), [key, path, project]);
+
+  // Only the cluster's stream has a heartbeat. When it has reached another manager, the logs follow.
+  const isManagerLost = isLost(useConnection());
+  useEffect(() => (isManagerLost ? () => send({ t: 'reconnect' }) : undefined), [isManagerLost, send]);
 
   return {
     ...state,
