@@ -9,7 +9,7 @@ import type { DeploymentView } from '@skep/contract';
 import { principalName } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-request.ts';
+import { currentData, useQuery } from '../../api/use-request.ts';
 import { ChangeLine, FieldName } from '../../components/changes/change-line.tsx';
 import { useRows } from '../../live/live.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
@@ -50,9 +50,19 @@ export function DeploymentTimeline({ of, actionOf, isRecent = false }: TimelineP
   const query = useQuery(JSON.stringify([of, limit, versions]), (signal) =>
     call('listDeployments', { query: { ...of, limit }, signal }),
   );
-  const items = query.data?.items ?? [];
-  const open =
-    isRecent || selected === NONE || items.some(({ id }) => id === selected) ? selected : items[0]?.id;
+  const listed = query.data?.items ?? [];
+  // A link, such as a mark of a chart, can name a deployment that is older than the loaded ones.
+  const isOlder = query.data !== undefined && !['', NONE, ...listed.map(({ id }) => id)].includes(selected);
+  const older = useQuery(isOlder ? selected : undefined, (signal) =>
+    call('getDeployment', { params: { deployment: selected }, signal }),
+  );
+  const linked = isOlder ? currentData(older) : undefined;
+  const isOwn =
+    'stack' in of
+      ? linked?.stack === of.stack
+      : linked?.changes.some((each) => each.serviceId === of.service);
+  const items = linked !== undefined && isOwn === true ? [...listed, linked] : listed;
+  const open = isRecent || selected !== '' ? selected : items[0]?.id;
   return (
     <QueryFrame
       query={query}
@@ -60,7 +70,11 @@ export function DeploymentTimeline({ of, actionOf, isRecent = false }: TimelineP
       isEmpty={items.length === 0}
       empty={<Empty title={t('empty')}>{t('emptyText')}</Empty>}
     >
-      <InlineProblem error={query.error} padding="px-4 py-3" />
+      <InlineProblem
+        error={query.error ?? (isOlder ? older.error : undefined)}
+        messages={{ not_found: t('expired') }}
+        padding="px-4 py-3"
+      />
       <ol
         aria-label={t('title')}
         className={clsx('divide-y divide-line/60', !isRecent && 'border-b border-line bg-surface')}

@@ -112,3 +112,15 @@ test('the Git panel shows the result of the last commit', async ({ page, manager
   );
   expect(faults).toEqual([]);
 });
+
+test('a link opens a deployment that is older than the listed ones', async ({ page, manager }) => {
+  const [first] = (await manager.admin.call('listDeployments', { query: { stack: 'site' } })).items;
+  for (const version of [2, 3, 4, 5]) {
+    await deploy(manager, 'live', { web: `web:${String(version)}` });
+  }
+  await openLive(page, `/stack?name=site&deployment=${first?.id ?? ''}`);
+  await expect(entriesOf(page).getByRole('button', { expanded: true })).toContainText('site #1');
+  await openLive(page, '/stack?name=site&tab=deployments&deployment=gone');
+  await expect(page.getByText('The linked deployment is no longer kept.')).toBeVisible();
+  await expect(entriesOf(page).getByRole('button', { expanded: true })).toHaveCount(0);
+});
