@@ -2,11 +2,8 @@
 
 import { useTranslations } from 'use-intl';
 
-import { formatHost } from '@skep/kernel/host-port';
-
-import { splitImage, type ServiceRow } from '../../live/rows.ts';
+import { splitImage } from '../../live/rows.ts';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
-import { consoleHosts, portLink, type Port } from './port-links.ts';
 
 /**
  * Shortens an image reference by eliding the registry host, then the middle. Keeps the tag. A `suffix` that is shown
@@ -41,42 +38,4 @@ export function ImageName({ image, max = 34 }: { readonly image: string; readonl
 export function OnDemand() {
   const t = useTranslations('services');
   return <span className="whitespace-nowrap text-muted">{t('onDemand')}</span>;
-}
-
-interface PortsCellProps {
-  readonly service: ServiceRow;
-  /** The number of ports shown. The rest appear as a count with a tooltip. */
-  readonly max?: number;
-}
-
-function portText(port: Port): string {
-  const published = port.publishedPort ?? 0;
-  return `${formatHost(port.hostIp ?? '')}${published === 0 ? '' : `:${String(published)}`}→${String(port.targetPort)}${port.protocol === 'tcp' ? '' : `/${port.protocol}`}`;
-}
-
-/** Shows published ports. Ingress TCP ports link to the host that serves the console. */
-export function PortsCell({ service, max = 3 }: PortsCellProps) {
-  const ports = service.endpoint?.ports ?? service.spec.endpoint?.ports ?? [];
-  return (
-    <span className="mono flex gap-2 whitespace-nowrap">
-      {ports.slice(0, max).map((port) => {
-        const published = port.publishedPort ?? 0;
-        const key = `${port.hostIp ?? ''}-${String(published)}-${String(port.targetPort)}-${port.protocol}`;
-        const text = portText(port);
-        const { url } = portLink(port, consoleHosts());
-        return url !== undefined ? (
-          <a key={key} href={url} target="_blank" rel="noreferrer" className="link">
-            {text}
-          </a>
-        ) : (
-          <span key={key}>{text}</span>
-        );
-      })}
-      {ports.length > max ? (
-        <Tooltip text={<code>{ports.slice(max).map(portText).join(' ')}</code>}>
-          <span className="text-muted">+{ports.length - max}</span>
-        </Tooltip>
-      ) : null}
-    </span>
-  );
 }

@@ -4,13 +4,13 @@ import { useTranslations } from 'use-intl';
 
 import type { ContainerView } from '@skep/contract';
 
-import { PortsCell } from '../../components/cluster/service-cells.tsx';
 import { useRow } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { CopyId } from '../../ui/controls/copy.tsx';
 import { Bytes, RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner, Fact, FactsPanel, Panel } from '../../ui/layout/panel.tsx';
+import { AddressCell } from '../domains/address-cell.tsx';
 import { ContainerOwner } from './container-owner.tsx';
 
 /** Shows a container's details, resource usage, networks, ports and mounts. */
@@ -98,7 +98,7 @@ function ConnectionsPanel({ container }: { readonly container: ContainerView }) 
       <Fact name={t('networks')}>{networks.length === 0 ? t('none') : networks.join(', ')}</Fact>
       {hasIngress ? (
         <Fact name={t('servicePorts')}>
-          <PortsCell service={service} />
+          <AddressCell services={[service]} domainsOf={() => []} />
         </Fact>
       ) : null}
       <Fact name={t(hasIngress ? 'hostPorts' : 'ports')}>

@@ -4,7 +4,6 @@ import { useTranslations } from 'use-intl';
 
 import { useDomainsOf } from '../../api/use-domains.ts';
 import { FindingBanners } from '../../components/cluster/findings.tsx';
-import { PortsCell } from '../../components/cluster/service-cells.tsx';
 import { useRows, useSummary } from '../../live/live.tsx';
 import { useHealthOf } from '../../live/use-health.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -13,6 +12,7 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { LiveRegion } from '../../ui/status/live-region.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { AddressCell } from '../domains/address-cell.tsx';
 import { OpenLink } from '../domains/open-link.tsx';
 
 /** Panel that shows the progress of a newly created service. */
@@ -50,7 +50,7 @@ export function Rollout({ name, onAnother }: { readonly name: string; readonly o
       <div aria-live="polite" className="space-y-3 empty:hidden">
         <FindingBanners findings={findings} />
       </div>
-      <PortsCell service={service} />
+      <AddressCell services={[service]} domainsOf={() => domains.data ?? []} />
       <div className="flex flex-wrap gap-2">
         {summary.healthy > 0 ? <OpenLink domains={domains.data} services={[service]} tone="primary" /> : null}
         <LinkButton href={routes.service({ name })}>{t('open')}</LinkButton>

@@ -1,6 +1,5 @@
 'use client';
 
-import { ExternalLink } from 'lucide-react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { CertificateView } from '@skep/contract';
@@ -10,28 +9,12 @@ import { HealthBadge } from '../../components/cluster/findings.tsx';
 import { useRow } from '../../live/live.tsx';
 import { isAsleep } from '../../live/rows.ts';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
+import { AddressLink } from './address-cell.tsx';
 import { certificateState, usesCertificate } from './domain-state.ts';
 
 /** Shows a domain as a link that opens it in a new tab. A wildcard has no address, so it is plain text. */
 export function DomainLink({ item: { domain, url } }: { readonly item: DomainItem }) {
-  const t = useTranslations('domains');
-  if (url === undefined) {
-    return <span className="mono font-medium break-all">{domain}</span>;
-  }
-  return (
-    <a
-      href={url}
-      target="_blank"
-      rel="noreferrer"
-      className="mono inline-flex min-h-6 max-w-full items-center gap-1.5 rounded-sm font-medium underline-offset-2 hover:text-accent hover:underline"
-    >
-      <span title={domain} className="min-w-0 max-sm:break-all sm:truncate">
-        {domain}
-      </span>
-      <ExternalLink size={12} aria-hidden="true" className="shrink-0 text-muted" />
-      <span className="sr-only">{t('newTab')}</span>
-    </a>
-  );
+  return <AddressLink address={{ text: domain, url }} />;
 }
 
 /** Shows where the requests go: the tasks and their port, the managers, or another address. */

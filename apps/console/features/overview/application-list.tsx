@@ -17,7 +17,7 @@ import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { DeploymentLine } from '../deployments/outcome.tsx';
-import { AddressCell } from '../services/address-cell.tsx';
+import { AddressCell } from '../domains/address-cell.tsx';
 import { ApplicationTasks } from '../services/summary-tiles.tsx';
 import { totalTraffic, type Application, type Traffic } from './applications.ts';
 

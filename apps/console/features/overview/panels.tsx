@@ -5,19 +5,23 @@ import { useTranslations } from 'use-intl';
 
 import type { FindingView } from '@skep/contract';
 
+import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { MoreFindings } from '../../components/cluster/findings.tsx';
+import { NodeBadge } from '../../components/cluster/node-badge.tsx';
+import { isProblem } from '../../live/health.ts';
 import { useRows } from '../../live/live.tsx';
+import { nodeName, type NodeRow } from '../../live/rows.ts';
+import { useHealth } from '../../live/use-health.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { FindingList } from '../health/finding-list.tsx';
 import { RecentEvents } from '../history/recent-events.tsx';
-import { PartialTasks } from '../session/partial-tasks.tsx';
 import { useCan } from '../session/session.tsx';
-import { NodeTiles } from './node-tiles.tsx';
 
 /** More would push the applications out of the first screen. */
 const PROBLEMS_MAX = 4;
+const NODES_MAX = 8;
 
 function MoreLink(props: { readonly href: string; readonly children: ReactNode }) {
   return <LinkButton {...props} tone="ghost" />;
@@ -38,6 +42,23 @@ export function Problems({ findings }: { readonly findings: readonly FindingView
   );
 }
 
+/** Lists the first nodes by name. Those with a problem come first. */
+function NodeList({ nodes }: { readonly nodes: readonly NodeRow[] }) {
+  const health = useHealth();
+  const rank = ({ id }: NodeRow) => (health.of('node', id).findings.some(isProblem) ? 0 : 1);
+  const sorted = nodes.toSorted((a, b) => rank(a) - rank(b) || (nodeName(a) < nodeName(b) ? -1 : 1));
+  return (
+    <ul className="py-1">
+      {sorted.slice(0, NODES_MAX).map((node) => (
+        <li key={node.id} className="flex min-h-7 items-center justify-between gap-3 px-4">
+          <NodeLink name={nodeName(node)} id={node.id} className="min-w-6 truncate leading-6" />
+          <NodeBadge node={node} />
+        </li>
+      ))}
+    </ul>
+  );
+}
+
 /** Shows the recent events, and the nodes to users who may see them. */
 export function Activity() {
   const t = useTranslations('overview');
@@ -52,14 +73,11 @@ export function Activity() {
       />
       {canSeeNodes ? (
         <Panel
-          title={t('nodes')}
+          title={t('nodes', { count: nodes.length })}
           actions={canJoin ? <MoreLink href={routes.addNode()}>{t('addNode')}</MoreLink> : null}
           isFlush
         >
-          <div className="relative max-h-72 overflow-x-hidden overflow-y-auto">
-            <NodeTiles nodes={nodes} />
-          </div>
-          <PartialTasks className="px-4 py-2" />
+          <NodeList nodes={nodes} />
         </Panel>
       ) : null}
     </div>

@@ -12,9 +12,9 @@ import { useNodeOf } from '../../live/live.tsx';
 import { isAsleep, type ServiceRow } from '../../live/rows.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
+import { AddressLink } from '../domains/address-cell.tsx';
 import { addressesOf } from '../domains/addresses.ts';
 import { DomainBadge } from '../domains/domain-badge.tsx';
-import { AddressLink } from './address-cell.tsx';
 
 const ADDRESSES_MAX = 3;
 

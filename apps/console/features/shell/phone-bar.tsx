@@ -60,7 +60,10 @@ export const BottomBar = memo(function BottomBar() {
           >
             <Ellipsis size={20} strokeWidth={1.75} aria-hidden="true" />
             {t('shell.more')}
-            <ProblemCount pages={rest.flatMap(({ pages }) => pages)} className="absolute top-1.5 left-1/2 ml-2" />
+            <ProblemCount
+              pages={rest.flatMap(({ pages }) => pages)}
+              className="absolute top-1.5 left-1/2 ml-2"
+            />
           </button>
         }
         entries={rest.map((entry) => ({

@@ -216,8 +216,8 @@ test('the audit page reports an unavailable history database, and other pages wo
   manager.history.isDown = true;
   await openLive(page, '/audit');
   await expect(page.getByText('The history database is unavailable.', { exact: true })).toBeVisible();
-  await page.getByRole('link', { name: /^Services/ }).click();
-  await expect(page.getByRole('link', { name: 'shop_web' })).toBeVisible();
+  await page.getByRole('link', { name: /^Applications/ }).click();
+  await expect(page.getByRole('link', { name: 'shop', exact: true })).toBeVisible();
 });
 
 test('prompts for the password after session expiry and retries the request', async ({
@@ -330,11 +330,11 @@ test.describe('with failing services', () => {
     await expect(page.getByText('Node worker-4 is down.').first()).toBeVisible();
   });
 
-  test('repeated exits with code 0 are a crash loop, and Explain shows the last log lines', async ({
+  test('repeated exits with code 0 are a crash loop, and its page shows the last log lines', async ({
     page,
   }) => {
     await openLive(page, '/');
-    const line = page.getByRole('listitem').filter({ hasText: 'tick' }).first();
+    const line = page.locator('p[data-finding]').filter({ hasText: 'with code 0' });
     await expect(line).toContainText('Crash loop, 0 of 1');
     await expect(line).toContainText(/Exited \d+ times since .*, most recently with code 0/);
     const seen = new Set<string>();
@@ -343,8 +343,8 @@ test.describe('with failing services', () => {
       await page.waitForTimeout(400);
     }
     expect([...seen]).toEqual(['loop']);
-    await line.getByRole('link', { name: 'Explain' }).click();
-    await expect(page.getByText('unknown key "prot"')).toBeVisible();
+    await page.getByRole('table').getByRole('link', { name: 'tick' }).click();
+    await expect(page.locator('div[data-finding]').getByText('unknown key "prot"')).toBeVisible();
   });
 });
 

@@ -2,15 +2,11 @@
 
 import { useTranslations } from 'use-intl';
 
-import { secretVariableOf } from '@skep/model/secret-variables';
 import type { ServiceSummary } from '@skep/reasons';
 
 import type { ServiceRow } from '../../../live/rows.ts';
-import { routes } from '../../../navigation/routes.ts';
 import { Bytes, Cpus, RelTime, useDuration } from '../../../ui/format/quantity.tsx';
-import { EntityLink } from '../../../ui/layout/page.tsx';
 import { Fact, FactsPanel } from '../../../ui/layout/panel.tsx';
-import { NetworkNames } from '../network-names.tsx';
 import { UpdatePolicy } from '../rollout/update-policy.tsx';
 
 interface DetailsPanelProps {
@@ -22,35 +18,15 @@ export function DetailsPanel({ service, summary }: DetailsPanelProps) {
   const t = useTranslations('service');
   const duration = useDuration();
   const { spec } = service;
-  const { container, resources, restart, placement } = spec.task;
-  const secretVariables = (container.secrets ?? []).flatMap(({ file }) => secretVariableOf(file.name) ?? []);
-  // The strategy has its own panel. Its parser would enlarge the page's initial scripts.
+  const { resources, restart, placement } = spec.task;
+  // The strategy is on the Settings tab. Its parser would enlarge the page's initial scripts.
   const isRolling = (spec.labels?.['skep.update.strategy'] ?? 'rolling') === 'rolling';
-  const digest = container.image.split('@')[1];
   return (
     <FactsPanel title={t('details')}>
-      {digest === undefined ? null : (
-        <Fact name={t('digest')}>
-          <code className="text-muted">{digest.slice(0, 19)}…</code>
-        </Fact>
-      )}
       <Fact name={t('mode')}>
         {spec.mode.type === 'replicated'
           ? t('modeReplicated', { count: spec.mode.replicas })
           : t(`modes.${spec.mode.type}`)}
-      </Fact>
-      {summary.stack === undefined ? null : (
-        <Fact name={t('stack')}>
-          <EntityLink href={routes.stack({ name: summary.stack })}>{summary.stack}</EntityLink>
-        </Fact>
-      )}
-      <Fact name={t('networks')}>
-        <NetworkNames spec={spec} />
-      </Fact>
-      <Fact name={t('sections.environment')}>
-        <EntityLink href={routes.service({ name: spec.name, tab: 'config' })}>
-          {t('variables', { count: (container.env ?? []).length + secretVariables.length })}
-        </EntityLink>
       </Fact>
       <Fact name={t('reserved')}>
         <Amounts {...resources?.reservations} none={t('none')} />

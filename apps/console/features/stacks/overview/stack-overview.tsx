@@ -1,15 +1,11 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
-
-import type { StackGitView } from '@skep/contract';
 
 import { routeLabelsOf, type Domains } from '../../../api/use-domains.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { LinkButton } from '../../../ui/controls/button.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
-import { NO_BUILD, StackBuilds } from '../../builds/stack-builds.tsx';
 import { RecentDeployments } from '../../deployments/timeline.tsx';
 import { RecentEvents } from '../../history/recent-events.tsx';
 import { ServiceActions } from '../../services/service-actions.tsx';
@@ -35,7 +31,6 @@ export function StackOverview({ summary, domains, drift }: StackOverviewProps) {
   const { name, stack, services } = summary;
   const git = useGitStatus(name, stack?.git === undefined ? undefined : stack);
   const view = stack?.git === undefined ? undefined : (git.data?.git ?? undefined);
-  const [build, setBuild] = useState<string>(NO_BUILD);
   const gitLink = <LinkButton href={routes.stack({ name, tab: 'git' })}>{t('overview.showGit')}</LinkButton>;
   const objects = drift.status === 'drifted' ? drift.objects : [];
   const drifted = new Set(objects.filter(({ kind }) => kind === 'service').map((object) => object.name));
@@ -70,15 +65,9 @@ export function StackOverview({ summary, domains, drift }: StackOverviewProps) {
           of={{ name: names, kind: EVENT_KINDS }}
         />
       </div>
-      {view?.build === undefined ? null : (
-        <StackBuilds stack={name} version={buildsVersion(view)} selected={build} onSelect={setBuild} />
-      )}
     </div>
   );
 }
-
-const buildsVersion = ({ runningSync, deployedAtMs, error }: StackGitView) =>
-  JSON.stringify([runningSync?.builds, deployedAtMs, error]);
 
 const EVENT_KINDS = ['stack', 'service', 'task'];
 /** With more names, the filter would make the URL too long. */

@@ -7,7 +7,7 @@ import type { DomainView } from '@skep/contract';
 
 import { consoleHosts } from '../../components/cluster/port-links.ts';
 import type { ServiceRow } from '../../live/rows.ts';
-import { addressesOf, type Address } from '../domains/addresses.ts';
+import { addressesOf, type Address } from './addresses.ts';
 
 /** Shows an address, as a link that opens in a new tab if a browser can open it. */
 export function AddressLink({ address: { text, url } }: { readonly address: Address }) {
@@ -20,7 +20,7 @@ export function AddressLink({ address: { text, url } }: { readonly address: Addr
       target="_blank"
       rel="noreferrer"
       title={url}
-      className="inline-flex min-h-6 min-w-0 items-center gap-1.5 rounded-sm font-medium text-accent underline-offset-2 hover:underline"
+      className="inline-flex min-h-6 max-w-full min-w-0 items-center gap-1.5 rounded-sm font-medium text-accent underline-offset-2 hover:underline"
     >
       <span className="truncate">{text}</span>
       <ExternalLink size={12} aria-hidden="true" className="shrink-0" />
