@@ -7,6 +7,7 @@ import {
   type LogsClientFrame,
 } from '@skep/contract';
 import { SwarmError, isSwarmError } from '@skep/kernel';
+import { millisecondsOf } from '@skep/model/log-search';
 
 import type { Connection } from '../../connection/connection.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
@@ -92,7 +93,7 @@ export function readLogSocket(
 }
 
 export function printLine(line: LogLine, { timestamps, raw }: LineOptions): void {
-  const atMs = Number(BigInt(line.tsNs) / 1_000_000n);
+  const atMs = millisecondsOf(line.tsNs);
   const time = timestamps === true ? `${new Date(atMs).toISOString()} ` : '';
   const origin = raw === true ? '' : `${label(line)} | `;
   (line.stream === 'stderr' ? process.stderr : process.stdout).write(`${time}${origin}${line.text}\n`);

@@ -1,3 +1,5 @@
+import { millisecondsOf } from '@skep/model/log-search';
+
 import { toEpochNanoseconds } from '../../../api/log-time.ts';
 import { parseLogLine } from '../log-record.ts';
 
@@ -112,7 +114,7 @@ export class Records {
     const tsNs = toEpochNanoseconds(record.timestamp);
     return {
       tsNs,
-      timeMs: Number(tsNs.slice(0, -6)),
+      timeMs: millisecondsOf(tsNs),
       stream: record.stream,
       text: data.toString(),
       isPartial,
