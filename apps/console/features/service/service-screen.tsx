@@ -125,7 +125,6 @@ function ServicePage({ service, summary, isGone }: ServicePageProps) {
         className={clsx('flex min-h-0 flex-1 flex-col', (isGone || freshness === 'offline') && 'opacity-70')}
       >
         <ServiceTabBody
-          tab={tab}
           service={service}
           summary={summary}
           overview={

@@ -57,17 +57,16 @@ export function useServiceTabs({ spec: { name, mode, task } }: ServiceRow): Appl
 }
 
 interface ServiceTabBodyProps {
-  readonly tab: ApplicationTabs['tab'];
   readonly service: ServiceRow;
   readonly summary: ServiceSummary;
   readonly overview: ReactNode;
 }
 
-export function ServiceTabBody({ tab, service, summary, overview }: ServiceTabBodyProps) {
+export function ServiceTabBody({ service, summary, overview }: ServiceTabBodyProps) {
   const t = useTranslations('service');
   const e = useTranslations('editing');
   const { name, labels, mode } = service.spec;
-  const { view, viewSwitch } = useServiceTabs(service);
+  const { tab, view, viewSwitch } = useServiceTabs(service);
   const editingTab = view === 'config' && mode.type === 'replicated' ? view : editingTabOf(tab);
   return (
     <>

@@ -7,6 +7,7 @@ import { useTranslations } from 'use-intl';
 import { useProjectSelection } from '../../api/project.ts';
 import { DOCK_KEY, sendDockRequest, onDockRequest } from '../../components/dock/dock-requests.ts';
 import { useConnection } from '../../live/live.tsx';
+import { isLost } from '../../live/stream-client.ts';
 import { PAGE_LIST } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyDialog, lazyNamed } from '../../ui/browser/lazy.tsx';
@@ -88,7 +89,8 @@ export function Frame({ children }: { readonly children: ReactNode }) {
   const router = useRouter();
   const pathname = usePathname();
   const t = useTranslations('shell');
-  const { freshness, managers } = useConnection();
+  const connection = useConnection();
+  const { managers } = connection;
   const { navigation } = usePreferences();
   const { scope } = useProjectSelection();
   const [isShowingKeys, setShowingKeys] = useState(false);
@@ -124,7 +126,6 @@ export function Frame({ children }: { readonly children: ReactNode }) {
   if (state.kind !== 'signed-in') {
     return <Boot />;
   }
-  const isStale = freshness === 'reconnecting' || freshness === 'offline';
   return (
     <div className="flex h-dvh flex-col overflow-hidden sm:flex-row" data-navigation={navigation}>
       <a
@@ -142,7 +143,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
         <main
           id="content"
           tabIndex={-1}
-          data-stale={isStale || undefined}
+          data-stale={isLost(connection) || undefined}
           className="relative min-h-0 flex-1 overflow-x-hidden overflow-y-auto scroll-pt-10 pb-8 outline-none data-stale:saturate-[0.7]"
         >
           <ProjectGate>{children}</ProjectGate>

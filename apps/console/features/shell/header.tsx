@@ -8,6 +8,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useProjectSelection } from '../../api/project.ts';
 import { useConnection, useRows } from '../../live/live.tsx';
+import { isLost } from '../../live/stream-client.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useIsPhone } from '../../ui/browser/media.ts';
@@ -38,10 +39,10 @@ const DOTS = {
 function FreshnessPill() {
   const t = useTranslations('shell.freshness');
   const format = useFormatter();
-  const { freshness, asOfMs, frozenSinceMs, lagMs } = useConnection();
+  const connection = useConnection();
+  const { freshness, asOfMs, frozenSinceMs, lagMs } = connection;
   // Without a first connection, there is no state whose time could be shown.
-  const key =
-    asOfMs === 0 && (freshness === 'reconnecting' || freshness === 'offline') ? 'neverConnected' : freshness;
+  const key = asOfMs === 0 && isLost(connection) ? 'neverConnected' : freshness;
   const time = format.dateTime(frozenSinceMs ?? asOfMs, { timeStyle: 'medium', hourCycle: 'h23' });
   const text = t(key, { time, lag: format.number(lagMs / 1_000, { maximumFractionDigits: 1 }) });
   return (

@@ -122,7 +122,6 @@ function StackPage({ summary, move }: StackPageProps) {
       }
     >
       <StackTabBody
-        tab={tab}
         summary={summary}
         drift={drift}
         overview={<StackOverview key={name} summary={summary} domains={domains} drift={drift} />}

@@ -40,15 +40,14 @@ export function useStackTabs({ name, stack }: StackSummary): ApplicationTabs {
 }
 
 interface StackTabBodyProps {
-  readonly tab: ApplicationTabs['tab'];
   readonly summary: StackSummary;
   readonly drift: StackDriftState;
   readonly overview: ReactNode;
 }
 
-export function StackTabBody({ tab, summary, drift, overview }: StackTabBodyProps) {
+export function StackTabBody({ summary, drift, overview }: StackTabBodyProps) {
   const { name, stack } = summary;
-  const { view, viewSwitch } = useStackTabs(summary);
+  const { tab, view, viewSwitch } = useStackTabs(summary);
   return (
     <>
       {viewSwitch}
