@@ -15,7 +15,7 @@ export interface EventGroup {
 const GAP_MAX_MS = 15 * 60_000;
 
 /**
- * The events that the cluster repeats by itself. All others have their own line, so that a change by a user, token,
+ * Recurring events that the cluster generates. All others have their own line, so that a change by a user, token,
  * webhook or Git sync is never hidden, even if its action is newer than this list.
  */
 const REPEATING =

@@ -3,7 +3,7 @@ export type MessagePart =
   | string
   | { readonly label: string; readonly href: string; readonly command: string };
 
-/** `{}` stands for the object that the command names. Without one, the link leads to `list`. */
+/** `{}` is a placeholder for the command's object name. Without a name, the link opens `list`. */
 interface Destination {
   readonly href: string;
   readonly label: string;

@@ -23,7 +23,7 @@ const BRIEFLY_POOLED = 'pool-max-conn -1 pool-purge-delay 200ms';
 
 /**
  * Requests to a manager have no useful timeout, and the leader that would report a lost one may be that manager. So each
- * proxy checks by itself, and ends the connections to a lost manager. With an explicit `port`, the check uses no TLS, so a
+ * proxy runs health checks, and closes connections to a failed manager. With an explicit `port`, the check uses no TLS, so a
  * manager that is only busy passes it. A server that is added at run time cannot have `no-check-ssl`.
  */
 const MANAGER_CHECK = 'check inter 1s fastinter 100ms fall 3 rise 1 on-marked-down shutdown-sessions';

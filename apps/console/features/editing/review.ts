@@ -131,7 +131,7 @@ export async function prepareReview(request: ReviewRequest, signal: AbortSignal)
   );
 }
 
-/** A new version of a secret has no ID yet, so a forced update stands in for it in the plan. */
+/** A new version of a secret has no ID yet, so the plan uses a forced update instead. */
 async function planUpdate({ service, after, secrets }: ServiceEdit, signal: AbortSignal): Promise<Plan> {
   const forced = { ...after, task: { ...after.task, forceUpdate: Number(after.task.forceUpdate ?? 0) + 1 } };
   const plan = await call('createPlan', {

@@ -16,7 +16,7 @@ export function useRedirect(path: string | undefined): void {
   }, [path, query, router]);
 }
 
-/** The list of applications has the stacks, with the filters of their own list up to 0.3.0. */
+/** Redirects the stack list of 0.3.0 and earlier to the application list, which supports the same filters. */
 export function StacksRedirect(): null {
   useRedirect(routes.overview());
   return null;

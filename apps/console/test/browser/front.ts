@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
-/** A TCP relay on loopback, which stands for the network and the proxy between the browser and a manager. */
+/** A TCP relay on loopback, which simulates the network and the proxy between the browser and a manager. */
 export class Front {
   /** The URL of the manager that gets new connections. Without one, they get no response. */
   target: string | undefined;

@@ -3,7 +3,7 @@ import type { Problem } from '../../api/http.ts';
 export interface FormField {
   readonly id: string;
   readonly label: string;
-  /** The request fields and CLI flags that it stands for, separated by spaces: `backup --from`. */
+  /** The corresponding request fields and CLI flags, separated by spaces: `backup --from`. */
   readonly path: string;
   readonly value: string;
 }

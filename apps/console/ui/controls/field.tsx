@@ -24,7 +24,7 @@ export interface LabelProps {
   readonly label: ReactNode;
   readonly hint?: ReactNode;
   readonly error?: ReactNode;
-  /** The request fields and CLI flags that it stands for. A field that is sent as it was typed needs none. */
+  /** The corresponding request fields and CLI flags. A field that is sent as it was typed needs none. */
   readonly path?: string | undefined;
 }
 

@@ -104,7 +104,7 @@ export class LeaderInterceptor implements NestInterceptor {
   }
 
   /**
-   * Rejects a repeated write of the console. A browser or a proxy resends a request by itself when its connection fails,
+   * Rejects a repeated write of the console. A browser or a proxy automatically resends a request when its connection fails,
    * and the copy can reach another manager. The audit records are replicated, so a new leader recognizes it too.
    */
   #handleOnce(

@@ -9,7 +9,7 @@ const LITERAL_CHARS_MAX = 32;
 const TOKEN = /\\[^]|\[(?:\\[^]|[^\]\\])*\]|\{\d+(?:,\d*)?\}|[^]/gu;
 /** Escapes with arguments. The characters that follow them are not literals. */
 const LONG_ESCAPE = /^\\[\dckux]/;
-/** Characters that have several encodings on disk, or stand for invalid UTF-8. */
+/** Characters that have several encodings on disk, or replace invalid UTF-8. */
 const UNSTABLE = /[\p{Cc}\p{Cs}\uFFFD]/u;
 
 /**
