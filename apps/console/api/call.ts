@@ -24,8 +24,9 @@ export async function call<O extends Operation>(
   { params, ...options }: CallOptions<O> = {},
 ): Promise<ResponseOf<O>> {
   const [method, path] = endpointOf(operation);
+  const [url, isPlan] = [fillPath(path, params ?? {}), path.endsWith('/plan')];
   const body = await followPages(operation, options.query ?? {}, (paging) =>
-    request(method, fillPath(path, params ?? {}), { ...options, query: { ...options.query, ...paging } }),
+    request(method, url, { ...options, isPlan, query: { ...options.query, ...paging } }),
   );
   return body as ResponseOf<O>;
 }

@@ -1,6 +1,6 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 
-import { operationUrl } from './call.ts';
+import { call, operationUrl } from './call.ts';
 import { apiUrl, commandInProject } from './http.ts';
 import { setProjectSelection } from './project.ts';
 
@@ -32,4 +32,16 @@ test('URLs and commands name the selected project', () => {
   expect(commandInProject('swarm login x && swarm docker context')).toBe(
     'swarm login x && swarm --project prod docker context',
   );
+});
+
+test('after a lost connection, a plan is sent again, and a deployment is not', async () => {
+  const fetch = vi.fn<() => Promise<Response>>(() => Promise.resolve(Response.json({ planId: 'p' })));
+  vi.stubGlobal('fetch', fetch).stubGlobal('document', { documentElement: { lang: 'en' } });
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const options = { params: { stack: 'plan' }, body: { source: '' } };
+  fetch.mockRejectedValueOnce(new TypeError('Failed to fetch'));
+  await expect(call('deployStack', options)).rejects.toMatchObject({ problem: { code: 'unconfirmed' } });
+  fetch.mockRejectedValueOnce(new TypeError('Failed to fetch'));
+  expect(await call('planStack', options)).toEqual({ planId: 'p' });
+  expect(fetch).toHaveBeenCalledTimes(3);
 });

@@ -44,6 +44,8 @@ export interface RequestOptions {
   readonly signal?: AbortSignal;
   /** Replaces the selected project. An empty string names none. */
   readonly project?: string;
+  /** A plan is a POST that changes nothing, so it is retried like a read. */
+  readonly isPlan?: boolean;
 }
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -114,7 +116,7 @@ async function sendOnce(
     accept: 'application/json',
     'x-requested-with': 'console',
     // Browsers and proxies resend a request whose connection fails. The leader applies an ID only once.
-    'x-request-id': crypto.getRandomValues(new Uint32Array(3)).join('-'),
+    'x-skep-write-id': crypto.getRandomValues(new Uint32Array(3)).join('-'),
     // The console's language can differ from the browser's.
     'accept-language': document.documentElement.lang,
   };
@@ -135,8 +137,7 @@ async function sendOnce(
 
 /** Retries a read until a manager responds. A write is never retried, because it may have been applied. */
 async function send(method: Method, path: string, options: RequestOptions, retries = 0): Promise<Response> {
-  // A plan is a POST that changes nothing.
-  const isRead = method === 'GET' || path === '/plan';
+  const isRead = method === 'GET' || options.isPlan === true;
   const restart = new AbortController();
   pendingReads.add(restart);
   const response = await sendOnce(method, path, options, isRead ? restart.signal : undefined);

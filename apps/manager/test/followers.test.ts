@@ -45,9 +45,11 @@ test('a write of the console that is resent is applied once, also by the next le
   await leader
     .local()
     .call('createService', { body: { name: 'web', task, mode: { type: 'replicated', replicas: 1 } } });
-  const own = { ...(await leader.bearer('admin')), 'x-requested-with': 'console' };
+  // A tracing proxy gives all requests of a page the same IDs.
+  const traced = { traceparent: `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`, 'x-request-id': 'same-request' };
+  const own = { ...(await leader.bearer('admin')), 'x-requested-with': 'console', ...traced };
   const restart = async (server: TestApiServer, id: string) => {
-    const headers = { ...own, 'x-request-id': id };
+    const headers = { ...own, 'x-skep-write-id': id };
     return (await server.request('POST', '/api/v1/services/web/restart', { headers, body: {} })).status;
   };
   const gate = Promise.withResolvers<undefined>();
@@ -63,6 +65,8 @@ test('a write of the console that is resent is applied once, also by the next le
     200,
   ]);
   expect(cluster.first.view((tx) => tx.byName('service', 'web'))?.spec.task.forceUpdate).toBe(2);
+  // An empty header is no ID, so these writes are not copies of each other.
+  expect([await restart(follower, ''), await restart(follower, '')]).toEqual([200, 200]);
 });
 
 test('a write without `rev` in its body also names the log index that the follower must wait for', async () => {

@@ -37,7 +37,13 @@ import { nodeName } from '../core/lookup.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from '../request/endpoint.decorator.ts';
 import { RelayedError } from '../request/relayed-error.ts';
-import { FROM_HEADER, SECURE_HEADER, contextOf } from '../request/request-context.ts';
+import {
+  FROM_HEADER,
+  SECURE_HEADER,
+  WRITE_ID_HEADER,
+  contextOf,
+  idInHeader,
+} from '../request/request-context.ts';
 import { isUnknownRoute } from '../request/unknown-route.ts';
 
 /** Response header of writes: the log index from which every manager shows the change. */
@@ -113,10 +119,11 @@ export class LeaderInterceptor implements NestInterceptor {
     exchange: { readonly request: Request; readonly response: Response },
   ): Observable<unknown> {
     const { request } = exchange;
-    if (!ENDPOINTS[operation].isWrite || request.headers['x-requested-with'] !== 'console') {
+    // A write ID is also the request ID.
+    const requestId = idInHeader(request, WRITE_ID_HEADER);
+    if (!ENDPOINTS[operation].isWrite || requestId === undefined) {
       return this.#handle(next, operation, exchange);
     }
-    const { requestId } = contextOf(request);
     const isRepeated =
       this.#running.has(requestId) ||
       this.controlPlane
@@ -206,6 +213,7 @@ export class LeaderInterceptor implements NestInterceptor {
           ...pickHeader(request, 'if-match'),
           ...pickHeader(request, 'accept-language'),
           ...pickHeader(request, 'x-requested-with'),
+          ...pickHeader(request, WRITE_ID_HEADER),
           ...pickHeader(request, CLIENT_VERSION_HEADER),
           ...pickHeader(request, PROJECT_HEADER),
         },

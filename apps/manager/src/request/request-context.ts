@@ -43,6 +43,9 @@ export const FORWARD_KEY = randomBytes(32).toString('hex');
 export const FROM_HEADER = CLIENT_ADDRESS_HEADER;
 export const SECURE_HEADER = 'x-skep-secure';
 
+/** The console's ID of one write. Unlike a trace ID or `x-request-id`, no proxy replaces it or shares it between requests. */
+export const WRITE_ID_HEADER = 'x-skep-write-id';
+
 /** The caller of an operation, and the request ID that correlates logs, audit entries and tasks. */
 export interface Caller {
   readonly principal: Principal;
@@ -118,15 +121,20 @@ export function contextOf(request: IncomingMessage): RequestContext {
 
 const REQUEST_ID_PATTERN = /^[A-Za-z0-9_-]{8,64}$/;
 
-/** Returns the trace ID of a W3C `traceparent`, a well-formed `x-request-id`, or a new ID of 16 hexadecimal digits. */
+/** Returns the ID in a header, if it is well-formed. */
+export function idInHeader({ headers }: IncomingMessage, name: string): string | undefined {
+  const value = headers[name];
+  return typeof value === 'string' && REQUEST_ID_PATTERN.test(value) ? value : undefined;
+}
+
+/** Returns the write ID, the trace ID of a W3C `traceparent`, `x-request-id`, or a new ID of 16 hexadecimal digits. */
 function requestIdOf(request: IncomingMessage): string {
   const traceparent = request.headers['traceparent'];
   const trace = typeof traceparent === 'string' ? /^00-([0-9a-f]{32})-/.exec(traceparent)?.[1] : undefined;
-  if (trace !== undefined) {
-    return trace;
-  }
-  const header = request.headers['x-request-id'];
-  return typeof header === 'string' && REQUEST_ID_PATTERN.test(header)
-    ? header
-    : randomBytes(8).toString('hex');
+  return (
+    idInHeader(request, WRITE_ID_HEADER) ??
+    trace ??
+    idInHeader(request, 'x-request-id') ??
+    randomBytes(8).toString('hex')
+  );
 }
