@@ -14,7 +14,7 @@ const page = (href: string, label: string): Destination => ({ href, label });
 const stack = (tab: string, label: string): Destination => ({
   href: `/stack?name={}&tab=${tab}`,
   label: `Stack {}${label}`,
-  list: page('/stacks', `Stacks${label}`),
+  list: page('/', `Applications${label}`),
 });
 const named = (kind: 'Service' | 'Volume' | 'Node' | 'Project', action = ''): Destination => {
   const suffix = action === '' ? '' : ` › ${action}`;
@@ -25,6 +25,10 @@ const named = (kind: 'Service' | 'Volume' | 'Node' | 'Project', action = ''): De
     list: page(`${path}s`, `${kind}s${suffix}`),
   };
 };
+const serviceTab = (tab: string, label: string): Destination => ({
+  ...named('Service', label),
+  href: `/service?name={}&tab=${tab}`,
+});
 const setting = (name: string): Destination => page('/settings/cluster', `Cluster settings › ${name}`);
 
 /** By the first words of a command. The longest match wins. */
@@ -32,14 +36,14 @@ const DESTINATIONS: Readonly<Record<string, Destination>> = {
   audit: page('/audit', 'Audit log'),
   backup: page('/settings/backups', 'Backups'),
   'backup restore-images': page('/volumes/recovery', 'Recovery › Restore images'),
-  builds: page('/stacks', 'Stacks › Git › Builds'),
+  builds: page('/', 'Applications › Git › Builds'),
   'builds ls --stack': stack('git', ' › Builds'),
   ca: setting('Certificate authority'),
   certificate: page('/domains?tab=certificates', 'Domains › Certificates'),
   config: page('/configs', 'Configs'),
   docker: page('/access/docker', 'Docker clients'),
   doctor: page('/health', 'Health'),
-  'floating-ip': page('/domains', 'Domains › Floating IP'),
+  'floating-ip': page('/domains?tab=proxy', 'Domains › Floating IP'),
   heartbeat: page('/settings/notifications', 'Notifications › Heartbeat'),
   'image push': page('/images', 'Images'),
   'join-token': page('/nodes/add', 'Add node'),
@@ -51,7 +55,7 @@ const DESTINATIONS: Readonly<Record<string, Destination>> = {
   'node rm': named('Node', 'Remove'),
   'node update': page('/nodes', 'Nodes › Labels'),
   notification: page('/settings/notifications', 'Notifications'),
-  preview: page('/stacks', 'Stacks › Previews'),
+  preview: page('/', 'Applications › Previews'),
   'preview ls': stack('git', ' › Previews'),
   project: page('/projects', 'Projects'),
   proxy: page('/domains?tab=proxy', 'Domains › Proxy'),
@@ -59,10 +63,10 @@ const DESTINATIONS: Readonly<Record<string, Destination>> = {
   recover: page('/volumes/recovery', 'Recovery'),
   'recover --finish': page('/volumes/recovery', 'Recovery › Resume backups'),
   registry: page('/settings/registries', 'Registries'),
-  'schedule cancel': named('Service', 'Schedule'),
-  'schedule history': named('Service', 'Schedule'),
+  'schedule cancel': serviceTab('schedule', 'Schedule'),
+  'schedule history': serviceTab('schedule', 'Schedule'),
   secret: page('/secrets', 'Secrets'),
-  'service autoscale set': named('Service', 'Autoscaling'),
+  'service autoscale set': serviceTab('scaling', 'Scaling'),
   'service promote': named('Service', 'Promote'),
   'service ps': named('Service'),
   'service rm': named('Service', 'Remove'),
@@ -75,7 +79,7 @@ const DESTINATIONS: Readonly<Record<string, Destination>> = {
   'stack deploy': page('/stacks/new', 'New stack'),
   'stack git': stack('git', ' › Git'),
   'stack history': stack('revisions', ' › Revisions'),
-  'stack ls': page('/stacks', 'Stacks'),
+  'stack ls': page('/', 'Applications'),
   'stack restore': stack('backups', ' › Backups'),
   'stack rollback': stack('revisions', ' › Roll back'),
   'stack start': stack('overview', ' › Start'),
