@@ -113,7 +113,7 @@ export function ReviewDialog({ stack: name, only, stages, blocked, onDeployed, o
 
 /** Shows where the changes are stored, and the edit of the Compose file. */
 function Destination({
-  review: { git, file, obstacle, revision, reverted = [] },
+  review: { git, file, obstacle, revision, rotations, reverted = [] },
 }: {
   readonly review: Review;
 }) {
@@ -144,7 +144,7 @@ function Destination({
       {revision === undefined ? null : <p>{t('revision')}</p>}
       {git ? (
         <>
-          <p>{t('commit')}</p>
+          <p>{t('commit', { secrets: rotations.size })}</p>
           <Facts>
             <Fact name={t('repository')}>
               <code className="break-all">{git.address}</code>

@@ -70,11 +70,11 @@ export async function prepareReview(request: ReviewRequest, signal: AbortSignal)
     editCompose({ stack: name, source: before, changes: changesOf(some), secrets: new Map(secrets) });
   if (stack.git !== undefined) {
     const { git } = await call('getStackGit', options);
-    const review = await direct({ git, file: { ...edit(edits), before } });
+    // Only new secret values can be deployed from here. If there are any, the plan shows that deployment.
     const updates = edits
       .filter(({ secrets }) => secrets.length > 0)
       .map((each) => ({ ...each, after: each.service.spec }));
-    return { ...review, updates };
+    return direct({ git, file: { ...edit(edits), before }, ...(updates.length > 0 ? { updates } : {}) });
   }
   if (stored === undefined) {
     return direct({ obstacle: 'forbidden' });

@@ -305,6 +305,31 @@ test('shows the lines to commit for a Git stack, and unstages them after the syn
   }
 });
 
+test('plans and deploys only the new secret value of a Git stack', async ({ page, manager }) => {
+  const server = await new GitServer().start();
+  try {
+    await manager.admin.call('createSecret', { body: { name: 'key', data: base64('old') } });
+    server.commit({ 'compose.yaml': `${SOURCE}    secrets: [key]\nsecrets:\n  key:\n    external: true\n` });
+    await manager.admin.call('deployStackGit', { params, body: { address: server.address(), ref: 'main' } });
+    await openLive(page, '/stack?name=shop&tab=variables');
+    await valueOf(page, 'MODE').fill('green');
+    await page.getByRole('button', { name: 'New value (key)' }).click();
+    await valueOf(page, 'key').fill('s3cr3t');
+    await page.getByRole('button', { name: 'Show lines to commit' }).click();
+    const dialog = page.getByRole('dialog');
+    await expect(dialog).toContainText(/Replace\s*secret\s*key/);
+    await expect(dialog.getByRole('group', { name: 'compose.yaml' })).toContainText('MODE: green');
+    await expect(dialog).not.toContainText('shop_web');
+    await dialog.getByRole('button', { name: 'Deploy only the secret values' }).click();
+    await expect(stagedBar(page)).toContainText('1 change');
+    const { id } = await manager.admin.call('getSecret', { params: { secret: 'key' } });
+    expect(containerOf(manager, 'shop_worker')?.secrets).toMatchObject([{ secretId: id }]);
+    expect(containerOf(manager, 'shop_web')?.env).toContain('MODE=blue');
+  } finally {
+    server.stop();
+  }
+});
+
 test('discards the staged changes after a confirmation', async ({ page, manager }) => {
   await createWeb(manager);
   await openLive(page, '/service?name=web&tab=variables');
