@@ -17,7 +17,7 @@ import { usePolling, type PollingResult } from './use-polling.ts';
 
 const INTERVAL_MS = 5_000;
 /** With more values, a filter would make the URL too long. */
-const FILTER_MAX = 100;
+export const FILTER_MAX = 100;
 
 export interface DomainItem extends DomainView {
   readonly certificate: CertificateView | undefined;
@@ -64,7 +64,10 @@ const ADDRESS_INTERVAL_MS = 60_000;
 /** Returns the domains of all services by service ID, for lists. It is undefined until they have loaded. */
 export function useDomainsByService(): ((id: string) => readonly DomainView[]) | undefined {
   const services = useRows('services');
-  const key = useMemo(() => JSON.stringify(services.flatMap(routeLabelsOf)), [services]);
+  const key = useMemo(
+    () => JSON.stringify(services.flatMap((row) => routeLabelsOf(row).map((label) => [row.id, label]))),
+    [services],
+  );
   const query = usePolling(
     key === '[]' ? undefined : key,
     (signal) => call('listDomains', { signal }),

@@ -4,7 +4,7 @@ import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { routeLabelsOf } from '../../api/use-domains.ts';
+import { FILTER_MAX, routeLabelsOf } from '../../api/use-domains.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { useRows } from '../../live/live.tsx';
 import { Chart } from '../../ui/charts/chart.tsx';
@@ -24,8 +24,9 @@ export function TrafficCharts({ serviceIds, range = '1h' }: TrafficChartsProps) 
   const service = useRows('services').flatMap((row) =>
     serviceIds.includes(row.id) && routeLabelsOf(row).length > 0 ? row.id : [],
   );
+  const obstacle = service.length === 0 ? 'noDomain' : service.length > FILTER_MAX ? 'tooMany' : undefined;
   const { data, error } = usePolling(
-    service.length === 0 ? undefined : `${service.join()} ${range}`,
+    obstacle === undefined ? `${service.join()} ${range}` : undefined,
     (signal) => call('getTrafficHistory', { query: { service, range, points: POINTS }, signal }),
     POLL_INTERVALS_MS['1h'],
   );
@@ -43,7 +44,7 @@ export function TrafficCharts({ serviceIds, range = '1h' }: TrafficChartsProps) 
             title={t(`titles.${name}`)}
             current={error === undefined ? data?.current[figure] : undefined}
             data={charts?.find((chart) => chart.name === name)?.data}
-            empty={t(service.length === 0 ? 'noDomain' : empty)}
+            empty={t(obstacle ?? empty)}
             marks={marks}
             file={`${name}-${range}`}
           />
