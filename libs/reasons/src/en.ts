@@ -392,6 +392,8 @@ export const en = {
     'stack.moveFailed': 'The move of stack {name} did not complete. The stack is unchanged.',
     'stack.restored': '{by} restored stack {name} from {backup}.',
     'stack.restoreFailed': 'The restore of stack {name} did not complete: {why}',
+    'stack.stopped': '{by} stopped stack {name}.',
+    'stack.started': '{by} started stack {name}.',
     'stack.removed': '{by} removed stack {name}.',
     'stack.gitFailed': 'Git sync of stack {name} failed: {why}',
     'task.moved': '{place} moved from {from} to {to}.',

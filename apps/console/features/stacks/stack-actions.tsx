@@ -36,8 +36,12 @@ interface StackActionsProps {
   readonly move: StackMove;
 }
 
-/** The actions of a stack. The primary one deploys it again, or rolls it back after a failed deployment. */
-export function StackActions({ summary: { name, stack, services, deployment }, move }: StackActionsProps) {
+const hasFailed = ({ stack, deployment }: StackSummary): boolean =>
+  deployment?.kind === 'stack' && deployment.state === 'failed' && deployment.revision === stack?.revision;
+
+/** The actions of a stack. The primary one starts a stopped stack, rolls back a failed deployment, or deploys again. */
+export function StackActions({ summary, move }: StackActionsProps) {
+  const { name, stack, services } = summary;
   const t = useTranslations('stacks');
   const all = useTranslations();
   const navigate = useNavigate();
@@ -98,9 +102,8 @@ export function StackActions({ summary: { name, stack, services, deployment }, m
     revision === undefined
       ? undefined
       : entry(History, all('revisions.rollbackTo', { revision }), () => setTarget(revision));
-  const hasFailed =
-    deployment?.kind === 'stack' && deployment.state === 'failed' && deployment.revision === stack?.revision;
   const verb = services.some(({ service }) => service.stopped !== undefined) ? 'start' : 'stop';
+  const toggle = entry(verb === 'stop' ? Square : Play, t(verb), () => stopping.open(verb));
   const isMoveActive = move.item !== undefined && move.item.endedAtMs === undefined;
   const moveEntry = entry(FolderInput, all('stackMove.open'), () => setMoving(true), {
     blocked: blocked ?? (isMoveActive ? all('stackMove.inProgress') : undefined),
@@ -110,14 +113,12 @@ export function StackActions({ summary: { name, stack, services, deployment }, m
       <InlineProblem error={sync.error} />
       <PageActions
         label={all('services.actionsOf', { name })}
-        primary={(hasFailed ? rollback : undefined) ?? syncNow ?? edit}
+        primary={verb === 'start' ? toggle : ((hasFailed(summary) ? rollback : undefined) ?? syncNow ?? edit)}
         entries={[
           syncNow,
           edit,
           rollback,
-          services.length === 0
-            ? undefined
-            : entry(verb === 'stop' ? Square : Play, t(verb), () => stopping.open(verb)),
+          services.length === 0 ? undefined : toggle,
           entry(List, t('asList'), () => navigate(routes.services({ q: `stack:${name}` })), {
             blocked: undefined,
           }),

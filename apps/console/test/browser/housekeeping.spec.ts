@@ -1,5 +1,5 @@
 import { axeViolations } from './axe.ts';
-import { expect, openLive, signIn, test } from './fixture.ts';
+import { chooseAction, expect, openLive, signIn, test } from './fixture.ts';
 
 test('stops and starts a stack, and changes an alert threshold', async ({
   context,
@@ -10,13 +10,14 @@ test('stops and starts a stack, and changes an alert threshold', async ({
   await signIn(context, manager);
   await openLive(page, '/stack?name=shop');
   for (const verb of ['Stop', 'Start']) {
-    await page.getByRole('button', { name: verb, exact: true }).click();
+    await (verb === 'Stop' ? chooseAction(page, /^Stop/) : page.getByRole('button', { name: verb }).click());
     await page.getByRole('dialog').getByRole('button', { name: verb, exact: true }).click();
     await expect(page.getByRole('dialog')).toBeHidden();
     await expect(page.getByText('Stopped', { exact: true }).first()).toBeVisible({
       visible: verb === 'Stop',
     });
   }
+  await expect(page.getByText(/^admin (stopped|started) stack shop/)).toHaveText([/started/, /stopped/]);
 
   await openLive(page, '/settings/cluster');
   await page.getByRole('button', { name: 'Edit thresholds' }).click();
@@ -41,7 +42,7 @@ test('reserves ports', async ({ context, page, manager, faults }) => {
   await openLive(page, '/settings/cluster');
   await page.getByRole('button', { name: 'Edit ports' }).click();
   await page.getByLabel('Additional ports').fill('5432, 20-10');
-  await expect(page.getByText('20-10 is not valid')).toBeVisible();
+  await expect(page.getByLabel('Additional ports')).toHaveAccessibleDescription(/Enter ports or ranges/);
   await page.getByLabel('Additional ports').fill('5433 9100-9110/udp');
   expect(await axeViolations(page)).toEqual([]);
   await page.keyboard.press('Enter');

@@ -18,7 +18,7 @@ export class StackStopController {
     @Input() { params: { stack: name } }: RequestOf<'stopStack'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'stopStack'>> {
-    return this.#write(caller, { action: 'stack.stop', name }, (tx) =>
+    return this.#write(caller, { action: 'stack.stop', done: 'stopped', name }, (tx) =>
       stopStack(tx, name, caller.actor.name),
     );
   }
@@ -28,17 +28,24 @@ export class StackStopController {
     @Input() { params: { stack: name } }: RequestOf<'startStack'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'startStack'>> {
-    return this.#write(caller, { action: 'stack.start', name }, (tx) => startStack(tx, name));
+    return this.#write(caller, { action: 'stack.start', done: 'started', name }, (tx) =>
+      startStack(tx, name),
+    );
   }
 
   async #write(
     caller: Caller,
-    { action, name }: { readonly action: string; readonly name: string },
+    { action, done, name }: Readonly<Record<'action' | 'done' | 'name', string>>,
     change: (tx: WriteTx) => StackBatch,
   ): Promise<ResponseOf<'stopStack'>> {
     const changed: string[] = [];
+    const target = { kind: 'stack', name };
+    const by = caller.actor.name;
+    const message = `stack ${name} was ${done} by ${by}`;
+    const event = { action: `stack.${done}`, severity: 'info', target, message, attributes: { by } } as const;
+    const events = (batch: StackBatch) => (batch.hasMore || batch.changed.length === 0 ? [] : [event]);
+    const note = { action, target, events };
     for (;;) {
-      const note = { action, target: { kind: 'stack', name } };
       const { rev, value } = await this.writer.write<StackBatch>(caller, note, change);
       changed.push(...value.changed);
       if (!value.hasMore) {
