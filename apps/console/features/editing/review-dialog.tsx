@@ -10,7 +10,7 @@ import { TextDiff } from '../../components/changes/text-diff.tsx';
 import { toSpec } from '../../edit/service/form-to-spec.ts';
 import { editedSpec, type EditorState } from '../../edit/service/staged-changes.ts';
 import { useRows } from '../../live/live.tsx';
-import type { ServiceRow } from '../../live/rows.ts';
+import { stackOf, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { MaskedValue } from '../../ui/controls/masked-value.tsx';
@@ -38,6 +38,7 @@ export function ReviewDialog({ stack: name, only, stages, blocked, onDeployed, o
   const router = useRouter();
   const syncedCall = useSyncedCall();
   const stack = useRows('stacks').find((each) => each.name === name);
+  const members = useRows('services').filter(({ spec }) => stackOf(spec.labels) === name);
   const canReadFile = useForbidden('stack.write') === undefined;
   const forbidden = useBlocked('service.write');
   const errors = stages.flatMap(({ service, state }) =>
@@ -58,7 +59,7 @@ export function ReviewDialog({ stack: name, only, stages, blocked, onDeployed, o
     invalid === undefined
       ? JSON.stringify([stack?.revision, edits.map(({ service, after }) => [service.version, after])])
       : undefined,
-    (signal) => prepareReview({ edits, name, stack, canReadFile }, signal),
+    (signal) => prepareReview({ edits, name, stack, members, canReadFile }, signal),
   );
   const review = invalid === undefined ? currentData(query) : undefined;
   const isFromGit = stack?.git !== undefined;

@@ -37,6 +37,8 @@ export interface ReviewRequest {
   /** Undefined for a service that belongs to no stack. */
   readonly name: string | undefined;
   readonly stack: StackRow | undefined;
+  /** All services of the stack. */
+  readonly members: readonly ServiceRow[];
   readonly canReadFile: boolean;
 }
 
@@ -47,7 +49,7 @@ const changesOf = (edits: readonly ServiceEdit[]) =>
 
 /** Decides where staged changes go, and plans them. It changes nothing. */
 export async function prepareReview(request: ReviewRequest, signal: AbortSignal): Promise<Review> {
-  const { edits, name, stack, canReadFile } = request;
+  const { edits, name, stack, members, canReadFile } = request;
   const direct = (more: Partial<Review> = {}) =>
     withPlan(
       { updates: edits, rotations: new Map(edits.flatMap(({ secrets }) => secrets)), ...more },
@@ -115,18 +117,31 @@ export async function prepareReview(request: ReviewRequest, signal: AbortSignal)
   }
   const body = { ...input, source, variables: { ...input.variables, ...variables } };
   const plan = await call('planStack', { ...options, body });
-  // The manager's plan does not reveal whether the value of a secret differs.
-  const isReplaced = (action: PlanAction) => action.kind === 'secret' && new Map(secrets).has(action.name);
+  // The manager's plan does not reveal whether the value of a secret differs, so it lacks the restarts that follow.
+  const newValues = new Map(secrets);
+  const isReplaced = (action: PlanAction) => action.kind === 'secret' && newValues.has(action.name);
   const actions = plan.actions.map((action): PlanAction =>
     isReplaced(action) ? { ...action, op: 'replace' } : action,
   );
+  const restarts = members
+    .map((service) => ({
+      service,
+      after: inFile.find((each) => each.service.id === service.id)?.after ?? service.spec,
+      secrets,
+    }))
+    .filter(({ after }) => after.task.container.secrets?.some((each) => newValues.has(each.secretName)))
+    .filter(({ service }) =>
+      plan.actions.some(({ id, tasksRestarted }) => id === service.id && tasksRestarted === 0),
+    )
+    .map((each) => planUpdate(each, signal));
+  const warnings = plan.warnings.filter(({ code }) => code !== 'secret_exists');
   const reverted = current.actions.filter(
     ({ id, drift = [] }) => drift.length > 0 && inFile.some(({ service }) => service.id === id),
   );
   const revision = { stack: name, body: { ...body, planId: plan.planId } };
   return withPlan(
     { revision, updates, rotations, file, reverted: reverted.map((action) => action.name) },
-    [{ ...plan, actions }],
+    [{ ...plan, actions, warnings }, ...(await Promise.all(restarts))],
     signal,
   );
 }

@@ -229,6 +229,24 @@ test('writes the changes of a stack into its Compose file, as one revision witho
   expect(faults).toEqual([]);
 });
 
+test('the plan of a new secret value has the restarts of every service that uses it', async ({
+  page,
+  manager,
+}) => {
+  const users = SOURCE.replaceAll('    image:', '    secrets: [key]\n    image:');
+  const source = `${users}  cache:\n    image: redis\nsecrets:\n  key:\n    content: old\n`;
+  await manager.admin.call('deployStack', { params, body: { source } });
+  manager.world.pass(60_000);
+  await openLive(page, '/service?name=shop_web&tab=variables');
+  await page.getByRole('button', { name: 'New value (shop_key)' }).click();
+  await valueOf(page, 'shop_key').fill('s3cr3t');
+  await page.getByRole('button', { name: 'Review and deploy' }).click();
+  const dialog = page.getByRole('dialog');
+  await expect(dialog).toContainText('2 tasks restart');
+  await expect(dialog).toContainText(/Update\s*service\s*shop_worker/);
+  await expect(dialog).not.toContainText(/Update\s*service\s*shop_cache/);
+});
+
 test('rotates an external secret of a stack together with a change of the file', async ({
   page,
   manager,
