@@ -7,6 +7,7 @@ import { expect as baseExpect, test, type Locator, type Page } from '@playwright
 
 import { mustCall, run } from '@skep/lab';
 
+import { CountingUser } from './counting-user.ts';
 import { IMAGE, PASSWORD, consoleUrl, docker, lab, swarm } from './swarm-lab.ts';
 
 /** One serial scenario: the data of a stack is backed up, moved, lost and restored in the console. */
@@ -192,13 +193,18 @@ test('schedules and backs up a stack, and restores it as a copy and in place', a
   await expectData('mistake');
   await swarm('h1', 'stack', 'rm', 'staging');
 
-  await open('/stack?name=notes&tab=backups');
-  await click('Restore');
+  await open('/');
+  const user = new CountingUser(page);
+  await user.click(page.getByRole('table').getByRole('link', { name: 'notes', exact: true }));
+  await user.click(page.getByRole('main').getByRole('link', { name: 'Backups', exact: true }));
+  await user.click(page.getByRole('button', { name: 'Restore', exact: true }).first());
   await see('Overwrite notes_db on h2');
   await expect(dialog().getByRole('button', { name: 'Restore' })).toBeDisabled();
   await inspect('stack-plan');
-  await confirm('Restore', 'notes');
+  await user.type(dialog().getByLabel(/to confirm$/), 'notes');
+  await user.click(dialog().getByRole('button', { name: 'Restore' }));
   await see('Restore completed');
+  expect(user.effort).toEqual({ clicks: 4, fields: 1 });
   await inspect('stack-backups');
   await expectData('three');
 });

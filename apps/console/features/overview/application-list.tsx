@@ -1,5 +1,6 @@
 'use client';
 
+import { ScrollText, Variable } from 'lucide-react';
 import { useCallback, useMemo, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
@@ -9,6 +10,7 @@ import { findingNote } from '../../components/cluster/findings.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { routes } from '../../navigation/routes.ts';
 import { useNavigate } from '../../ui/browser/navigate.tsx';
+import { IconButton } from '../../ui/controls/button.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
@@ -54,6 +56,23 @@ function TrafficCell({ traffic }: { readonly traffic: Traffic | undefined }) {
         </span>
       )}
     </span>
+  );
+}
+
+/** Opens the two tabs that a developer needs most often. */
+function Shortcuts({ row: { kind, name } }: { readonly row: Application }) {
+  const t = useTranslations();
+  const navigate = useNavigate();
+  const open = (tab: string) => () => navigate(routes[kind]({ name, tab }));
+  return (
+    <>
+      <IconButton label={t('services.logsOf', { name })} onClick={open('logs')}>
+        <ScrollText size={14} />
+      </IconButton>
+      <IconButton label={t('overview.variablesOf', { name })} onClick={open('variables')}>
+        <Variable size={14} />
+      </IconButton>
+    </>
   );
 }
 
@@ -160,6 +179,7 @@ export function ApplicationList({ applications }: { readonly applications: reado
         rowKey={({ kind, name, services }) => (kind === 'stack' ? name : (services[0]?.service.id ?? ''))}
         rowHref={hrefOf}
         note={noteOf}
+        actions={(row) => <Shortcuts row={row} />}
         keys={{ e: edit }}
         card={card}
       />

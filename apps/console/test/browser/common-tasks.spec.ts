@@ -53,15 +53,14 @@ test('from a Git URL to an HTTPS address', async ({ page }) => {
 test('change a variable', async ({ page, manager }) => {
   await deploySite(manager, 'shop/web:1');
   const { effort, click, field } = await userAtHome(page);
-  await click('link', 'shop');
-  await click('link', 'Variables');
+  await click('button', 'Variables of shop');
   await field('Value of LOG_LEVEL').fill('debug');
   await click('button', 'Review and deploy');
   await click('button', 'Deploy', page.getByRole('dialog'));
   await expect
     .poll(() => manager.world.service('shop_web')?.spec.task.container.env)
     .toEqual(['LOG_LEVEL=debug']);
-  expect(effort).toEqual({ clicks: 4, fields: 1 });
+  expect(effort).toEqual({ clicks: 3, fields: 1 });
 });
 
 test('find why a deploy failed, and roll back', async ({ page, manager }) => {
@@ -81,11 +80,10 @@ test('find a log line from yesterday', async ({ page, manager }) => {
   const [task] = manager.world.view.tasksByService(manager.world.service('shop_web')?.id ?? '');
   manager.logs.write(task?.id ?? '', Date.now() - 86_400_000, 'refund A-77 rejected');
   const { effort, click, field } = await userAtHome(page);
-  await click('link', 'shop');
-  await click('link', 'Logs', page.getByRole('main'));
+  await click('button', 'Logs of shop');
   await field(page.getByRole('region', { name: 'Logs' }).getByRole('searchbox')).fill('A-77');
   await expect(page.getByRole('log')).toContainText('refund A-77 rejected');
-  expect(effort).toEqual({ clicks: 2, fields: 1 });
+  expect(effort).toEqual({ clicks: 1, fields: 1 });
 });
 
 test('invite a colleague to one project', async ({ page, manager }) => {
