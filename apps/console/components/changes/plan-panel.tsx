@@ -6,6 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
 import { fill } from '@skep/reasons';
 
+import { DERIVED_PATHS } from '../../edit/changes/patch.ts';
 import { useReasonTexts } from '../../i18n/provider.tsx';
 import { ServerText } from '../../ui/controls/problem-scope.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
@@ -70,7 +71,7 @@ function ActionLine({ action, isOnlyService }: ActionLineProps) {
       {action.effects?.map((effect) => (
         <EffectLine key={effect.message} {...effect} />
       ))}
-      <Changes changes={action.changes} />
+      <Changes changes={action.changes.filter(({ path }) => !DERIVED_PATHS.has(path))} />
     </li>
   );
 }

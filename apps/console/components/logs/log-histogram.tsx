@@ -74,7 +74,7 @@ const Bars = memo(function Bars({ histogram, countedFromMs = 0, from, to }: Bars
             return lines === 0 ? null : (
               <span
                 key={level}
-                className={clsx('min-h-0.5', FILL[level])}
+                className={clsx('mx-auto min-h-0.5 w-full max-w-10', FILL[level])}
                 style={{ height: `${String((lines / maxCount) * 100)}%` }}
               />
             );

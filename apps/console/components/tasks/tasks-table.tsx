@@ -181,7 +181,7 @@ function useColumns(usage: Usage<TaskUsage>, hidesNode: boolean): readonly Colum
       {
         key: 'cpu',
         header: t('cpu'),
-        width: '84px',
+        width: '104px',
         align: 'end',
         hideBelow: 'md',
         cell: ({ task }) => (isEnded(task) ? null : <UsedCpus usage={usage.of(task.id)?.usage} />),

@@ -81,9 +81,12 @@ export interface SpecChange {
   readonly after?: unknown;
 }
 
+/** A deployment of a stack sets these labels, and they only repeat its other changes. */
+export const DERIVED_PATHS = new Set(['labels.skep.deployed', 'labels.com.docker.stack.image']);
+
 /** Returns the fields that differ between two specs, in spec order. A list counts as one field. */
 export function specChanges(before: unknown, after: unknown, path = ''): readonly SpecChange[] {
-  if (isDeepEqual(before, after)) {
+  if (DERIVED_PATHS.has(path) || isDeepEqual(before, after)) {
     return [];
   }
   if (!isRecord(before) || !isRecord(after)) {

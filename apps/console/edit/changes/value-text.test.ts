@@ -17,3 +17,9 @@ test.each([
 ])('%s: formats %j as %s', (path, value, text) => {
   expect(valueText(path, value)).toBe(text);
 });
+
+test('shortens the digest of an image, but not of other text', () => {
+  const image = `web:2@sha256:${'0123456789abcdef'.repeat(4)}`;
+  expect(valueText('task.container.image', image)).toBe('web:2@sha256:0123456789ab…');
+  expect(valueText('task.container.hostname', image)).toBe(image);
+});

@@ -48,9 +48,12 @@ const UNITS: readonly (readonly [RegExp, (amount: number) => string])[] = [
   [/(?:file|tmpfs)\.mode$/, (mode) => `0${mode.toString(8)}`],
 ];
 
+/** Twelve digits identify an image, as in the output of `docker images`. */
+const DIGEST = /(@sha256:[\da-f]{12})[\da-f]{52}$/;
+
 /** Formats a field's value for display. Numbers with units are exact, so that different values never look equal. */
 export function valueText(path: string, value: unknown): string {
   const text = typeof value === 'string' ? value : JSON.stringify(value ?? '').replace(/^""$/, '');
   const format = /^-?\d+$/.test(text) ? UNITS.find(([suffix]) => suffix.test(path))?.[1] : undefined;
-  return format?.(Number(text)) ?? text;
+  return format?.(Number(text)) ?? (path.endsWith('image') ? text.replace(DIGEST, '$1…') : text);
 }

@@ -63,6 +63,10 @@ export function DeploymentTimeline({ of, actionOf, isRecent = false }: TimelineP
       : linked?.changes.some((each) => each.serviceId === of.service);
   const items = linked !== undefined && isOwn === true ? [...listed, linked] : listed;
   const open = isRecent || selected !== '' ? selected : items[0]?.id;
+  // A later deployment of its stack does not supersede a service that it leaves unchanged.
+  const serving = listed.find(({ changes }) =>
+    changes.some(({ serviceId, state }) => 'service' in of && serviceId === of.service && state === 'live'),
+  );
   return (
     <QueryFrame
       query={query}
@@ -82,7 +86,11 @@ export function DeploymentTimeline({ of, actionOf, isRecent = false }: TimelineP
         {items.map((deployment, at) => (
           <Entry
             key={deployment.id}
-            deployment={deployment}
+            deployment={
+              deployment === serving && serving.state === 'superseded'
+                ? { ...serving, state: 'live' }
+                : deployment
+            }
             isOpen={deployment.id === open}
             onToggle={() => setSelected(deployment.id === open ? NONE : deployment.id)}
             action={actionOf?.(deployment, at === 0)}

@@ -14,18 +14,19 @@ export interface Address<Domain extends DomainView = DomainView> {
 
 /**
  * Returns the addresses of an application, the main one first: domains before ports, the default route before named
- * ones, and no path before a path. Those that a browser cannot open come last.
+ * ones, no path before a path, and then the order of the services. Those that a browser cannot open come last.
  */
 export function addressesOf<Domain extends DomainView>(
-  services: readonly Pick<ServiceRow, 'spec' | 'endpoint'>[],
+  services: readonly Pick<ServiceRow, 'id' | 'spec' | 'endpoint'>[],
   domains: readonly Domain[],
   hosts: Hosts,
 ): readonly Address<Domain>[] {
   const rank = ({ route, path }: DomainView): number => (route.name === '' ? 0 : 2) + (path === '' ? 0 : 1);
+  const position = ({ service }: DomainView): number => services.findIndex(({ id }) => id === service?.id);
   const all = [
     ...domains
       .filter(({ redirectTo }) => redirectTo === undefined)
-      .toSorted((a, b) => rank(a) - rank(b))
+      .toSorted((a, b) => rank(a) - rank(b) || position(a) - position(b))
       .map((domain) => ({ text: domain.domain, url: domain.url, domain })),
     ...services
       .flatMap(({ spec, endpoint }) => endpoint?.ports ?? spec.endpoint?.ports ?? [])

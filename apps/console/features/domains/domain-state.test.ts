@@ -62,4 +62,11 @@ test('an application opens at its default route, and never at a redirect or a wi
   expect(mainUrlOf([redirect, wildcard])).toBeUndefined();
   expect(mainUrlOf([api], [{ endpoint: { ports } }])).toBe('https://api.test');
   expect(mainUrlOf([wildcard], [{ endpoint: { ports } }])).toBe('http://h1:80');
+  const owned = ['api', 'web'].map((id) => item({ url: `https://${id}.test`, service: { id, name: id } }));
+  expect(
+    mainUrlOf(
+      owned,
+      ['web', 'api'].map((id) => ({ id, spec: {} })),
+    ),
+  ).toBe('https://web.test');
 });

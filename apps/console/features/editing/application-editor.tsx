@@ -3,6 +3,7 @@
 import { useEffect, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { routeLabelsOf } from '../../api/use-domains.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import { completeForm, type ServiceForm } from '../../edit/service/service-form.ts';
 import {
@@ -52,6 +53,12 @@ function stageOf(service: ServiceRow, live: ServiceForm, stored: EditorState | u
   return { service, live, state, hasConflict, count: countChanges(state.base, state.form) };
 }
 
+/** Whether a service has nothing on a tab yet. It is listed after the others. */
+function isUnused(tab: EditingTab | undefined, service: ServiceRow): boolean {
+  const { env = [], secrets = [] } = service.spec.task.container;
+  return tab === 'variables' ? env.length + secrets.length === 0 : routeLabelsOf(service).length === 0;
+}
+
 /** Holds the staged changes of an application. It shows the fields of an editing tab, and on every tab the bar that deploys them. */
 export function ApplicationEditor({ stack, service: only, tab }: ApplicationEditorProps) {
   const t = useTranslations('editing');
@@ -69,7 +76,10 @@ export function ApplicationEditor({ stack, service: only, tab }: ApplicationEdit
           ({ id, spec }) =>
             staged?.[spec.name] !== undefined || (tab !== undefined && id === (only?.id ?? id)),
         )
-        .toSorted((a, b) => (a.spec.name < b.spec.name ? -1 : 1))
+        .toSorted(
+          (a, b) =>
+            Number(isUnused(tab, a)) - Number(isUnused(tab, b)) || (a.spec.name < b.spec.name ? -1 : 1),
+        )
         .map((service) => stageOf(service, formOf(service), staged?.[service.spec.name])),
     [services, stack, only?.id, staged, tab, formOf],
   );

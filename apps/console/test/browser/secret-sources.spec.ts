@@ -8,7 +8,7 @@ test.use({ scenario: 'empty' });
 test('rotates the SOPS key and retires the earlier one', async ({ context, page, manager, faults }) => {
   await signIn(context, manager);
   await openLive(page, '/secrets');
-  await page.getByRole('link', { name: 'Sources' }).click();
+  await page.getByRole('link', { name: 'Sources', exact: true }).click();
   const key = page.getByRole('group', { name: 'Public key' });
   const first = await key.innerText();
   const retire = page.getByRole('button', { name: 'Retire earlier keys…' });

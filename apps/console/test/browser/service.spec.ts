@@ -20,11 +20,7 @@ test.beforeEach(async ({ context, manager }) => {
   manager.world.pass(10_000);
 });
 
-test('the first screen has the address, the deployments, logs and volumes', async ({
-  page,
-  manager,
-  faults,
-}) => {
+test('the first screen has the address, the deployments and volumes', async ({ page, manager, faults }) => {
   const mounts = [{ type: 'volume', source: 'uploads', target: '/data' }];
   await manager.admin.call('patchService', { params, body: { task: { container: { mounts } } } });
   manager.world.pass(120_000);
@@ -32,7 +28,6 @@ test('the first screen has the address, the deployments, logs and volumes', asyn
   await expect(page.getByRole('link', { name: /:8080/ })).toHaveAttribute('href', /^http:.+:8080$/);
   await expect(page.getByText(/^Deployed by/)).toBeInViewport();
   await expect(page.getByRole('heading', { name: 'Deployments' })).toBeInViewport();
-  await expect(page.getByRole('region', { name: 'Recent logs' })).toBeInViewport();
   await expect(page.getByRole('listitem').filter({ hasText: 'uploads' })).toContainText('No backup');
   expect(faults).toEqual([]);
 });
@@ -57,6 +52,23 @@ test('a service with a domain leads with its address and traffic, and names its 
   ]);
   await expect(page.getByRole('heading', { name: /Latency/ })).toBeInViewport();
   await expect(page.locator('main header').first().getByRole('button')).toHaveText(['Deploy new image', '']);
+});
+
+test('after a deployment of its stack, an unchanged service is still live', async ({ page, manager }) => {
+  await deploySite(manager, 'shop/web:1');
+  await deploySite(manager, 'shop/web:2');
+  const entries = page.getByRole('list', { name: 'Deployments' }).locator('> li');
+  await openLive(page, '/service?name=shop_db');
+  await expect(entries).toHaveText([/^Liveshop #1/]);
+  await openLive(page, '/service?name=shop_web');
+  await expect(entries).toHaveText([/^Liveshop #2/, /^Supersededshop #1/]);
+  await openLive(page, '/service?name=shop_web&tab=revisions');
+  await expect(page.getByRole('main').locator('ins')).toHaveText([/^shop\/web:2/]);
+  await openLive(page, '/stack?name=shop&tab=variables');
+  await expect(page.getByRole('main').getByRole('heading', { name: /^shop_/ })).toHaveText([
+    'shop_web',
+    'shop_db',
+  ]);
 });
 
 test('a failed update shows what still runs, explains the failure once and offers a rollback', async ({

@@ -36,7 +36,7 @@ export interface ChartData {
 }
 
 /** The margins around the plot area, in pixels. The marks are in the top margin. */
-export const PLOT_MARGINS = { top: 24, right: 12, bottom: 24, left: 64 } as const;
+export const PLOT_MARGINS = { top: 24, right: 12, bottom: 24, left: 74 } as const;
 
 /** The lowest maximum of an axis. */
 const AXIS_MIN = { cpus: 0.001, bytes: 2, bytesPerSecond: 2, milliseconds: 1, perSecond: 0.1, ratio: 0.01 };

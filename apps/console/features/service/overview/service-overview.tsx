@@ -20,7 +20,6 @@ const RecentDeployments = lazyPanel(
   async () => (await import('../../deployments/timeline.tsx')).RecentDeployments,
 );
 const TrafficCharts = lazyPanel(async () => (await import('../../usage/traffic-charts.tsx')).TrafficCharts);
-const RecentLogs = lazyPanel(async () => (await import('./recent-logs.tsx')).RecentLogs);
 const VolumesPanel = lazyNamed(async () => (await import('./volumes-panel.tsx')).VolumesPanel);
 const ServiceDrift = lazyNamed(async () => (await import('../service-drift.tsx')).ServiceDrift);
 const SleepBanner = lazyNamed(async () => (await import('../traffic/sleep-banner.tsx')).SleepBanner);
@@ -29,7 +28,7 @@ const ServiceSchedule = lazyNamed(
 );
 
 /** The panels of the main column, which appear together. */
-export const OVERVIEW_PANELS = [TrafficCharts, RecentDeployments, UsageCharts, RecentLogs];
+export const OVERVIEW_PANELS = [TrafficCharts, RecentDeployments, UsageCharts];
 
 /** Enough to find the revisions of the tasks in an update. */
 const REVISIONS_MAX = 10;
@@ -78,7 +77,6 @@ export function ServiceOverview({ service, summary, domains, isRemoved }: Servic
                 of={{ service: service.id }}
                 href={routes.service({ name: service.spec.name, tab: 'deployments' })}
               />
-              <RecentLogs {...shared} />
               <div className="max-lg:order-last">
                 <UsageCharts of={{ service: service.id }} isCompact />
               </div>

@@ -51,7 +51,9 @@ export function StackTiles({
               #{stack.revision}
             </EntityLink>
           )}
-          {source === undefined ? null : (
+          {source === undefined ? (
+            <span className="truncate">{deployment?.message}</span>
+          ) : (
             <code title={source.commit.id}>{source.commit.id.slice(0, SHORT_COMMIT)}</code>
           )}
         </p>
