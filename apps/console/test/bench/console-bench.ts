@@ -5,7 +5,7 @@ import { chromium, type Browser, type Page } from '@playwright/test';
 
 import { benchOptions, figureTable, median, type BenchFigure } from '@skep/kernel/testing';
 
-import { OUT, openLive, signIn } from '../browser/fixture.ts';
+import { OUT, signIn, waitUntilLive } from '../browser/fixture.ts';
 import { startFakeManager, type FakeManager } from '../fake-manager/server.ts';
 import { interactionP95, readVitals, trackVitals } from './web-vitals.ts';
 
@@ -96,12 +96,20 @@ async function measureTyping(page: Page, manager: FakeManager): Promise<number> 
 
 async function measure(browser: Browser, manager: FakeManager, name: keyof typeof PAGES): Promise<Sample> {
   const { path, hasFilter } = PAGES[name];
+  // A service that recovers from the previous round moves its row, which is not a shift of the loading page.
+  const findings = async () => (await manager.admin.call('listFindings', {})).items;
+  while ((await findings()).some(({ subject }) => subject.kind === 'service')) {
+    await sleep(KEY_INTERVAL_MS);
+  }
   const context = await browser.newContext({ baseURL: manager.url, viewport: { width: 1440, height: 900 } });
   await signIn(context, manager);
   const page = await context.newPage();
   await trackVitals(page);
   const load = async () => {
-    await openLive(page, path);
+    // Playwright's locators run on the main thread of the page, so they must not poll while it loads.
+    await page.goto(path, { waitUntil: 'commit' });
+    await sleep(SETTLE_MS);
+    await waitUntilLive(page);
     await sleep(SETTLE_MS);
     return readVitals(page);
   };

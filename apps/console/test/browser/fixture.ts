@@ -151,6 +151,10 @@ export async function pressOnAppear(page: Page, selector: string, key: string): 
 /** Opens a page and waits until it shows live data. */
 export async function openLive(page: Page, path: string): Promise<void> {
   await page.goto(path);
+  await waitUntilLive(page);
+}
+
+export async function waitUntilLive(page: Page): Promise<void> {
   await page.locator('main h1').waitFor();
   await page
     .getByRole('status')
