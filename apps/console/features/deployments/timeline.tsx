@@ -71,6 +71,7 @@ export function DeploymentTimeline({ of, actionOf, isRecent = false }: TimelineP
     <QueryFrame
       query={query}
       errorTitle={t('loadFailed')}
+      rows={isRecent ? 2 * Math.min(RECENT, versions.length || 1) : undefined}
       isEmpty={items.length === 0}
       empty={<Empty title={t('empty')}>{t('emptyText')}</Empty>}
     >

@@ -1,6 +1,6 @@
 'use client';
 
-import { useMemo } from 'react';
+import { useDeferredValue, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { occupiesNode, taskStateAt } from '@skep/reasons';
@@ -27,6 +27,9 @@ import { UnplacedTray } from './unplaced-tray.tsx';
 import { useMapView } from './use-map-view.ts';
 
 const MapTable = lazyNamed(async () => (await import('./map-table.tsx')).MapTable);
+
+/** The cards of a group that fill a screen. The others render after the first paint. */
+const FIRST_CARDS = 16;
 
 /** Page that shows the tasks of each node as tiles or as a table. */
 export function MapScreen() {
@@ -77,6 +80,7 @@ function Tiles() {
   const groupings = useMemo(() => groupingsOf(nodes), [nodes]);
   const grouping = groupings.includes(group) ? group : 'role';
   const groups = useMemo(() => groupNodes(nodes, grouping), [nodes, grouping]);
+  const cardsMax = useDeferredValue(Infinity, FIRST_CARDS);
   useShortcuts({ v: () => setColour(COLOURS[(COLOURS.indexOf(by) + 1) % COLOURS.length] ?? 'state') });
   const nameOf = (key: string | undefined) =>
     key === undefined
@@ -128,7 +132,7 @@ function Tiles() {
                 : 'grid grid-cols-[repeat(auto-fill,minmax(min(100%,252px),1fr))] gap-2'
             }
           >
-            {members.map((node) => (
+            {members.slice(0, cardsMax).map((node) => (
               <NodeCard
                 key={node.id}
                 node={node}

@@ -5,6 +5,7 @@ import {
   useCallback,
   useContext,
   useEffect,
+  useLayoutEffect,
   useMemo,
   useRef,
   useState,
@@ -82,6 +83,9 @@ async function fetchSession(): Promise<SessionResult> {
   }
 }
 
+/** The first requests run while React starts. */
+const firstSession = typeof window === 'undefined' ? undefined : fetchSession();
+
 /** Keeps the projects and permissions current. A 401 from its requests opens the sign-in dialog. */
 function useAccessReload(
   isSignedIn: boolean,
@@ -147,12 +151,13 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
   }, [accept]);
 
   useEffect(() => {
-    void fetchSession().then(accept);
+    void firstSession?.then(accept);
   }, [accept]);
 
   const reloadAccess = useAccessReload(state.kind === 'signed-in', setState);
 
-  useEffect(() => {
+  // A layout effect, so that the socket opens while the browser paints the frame.
+  useLayoutEffect(() => {
     if (state.kind !== 'signed-in') {
       return undefined;
     }
