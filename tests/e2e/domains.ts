@@ -31,7 +31,7 @@ export function testDomains(pageOf: () => Page): void {
     const row = rowOf(page, DOMAIN);
     await expect(row).toContainText(/Active.*1 task on port 8080.*Valid/);
     await row.getByRole('link', { name: 'shop', exact: true }).click();
-    await expect(page.getByRole('link', { name: /^Open / })).toHaveAttribute(
+    await expect(page.getByRole('definition').getByRole('link', { name: DOMAIN })).toHaveAttribute(
       'href',
       /^https:\/\/shop\.test\/?$/,
     );
@@ -42,7 +42,12 @@ export function testDomains(pageOf: () => Page): void {
 export function testRouteTraffic(pageOf: () => Page): void {
   test("the service's page shows the measured request rate of its route", async () => {
     const page = pageOf();
-    await page.goto(`${consoleUrl('h1')}/service?name=shop`);
+    await expect(async () => {
+      await fetchDomain();
+      await page.goto(`${consoleUrl('h1')}/service?name=shop`);
+      await expect(page.getByText(/^Current value:\s*[\d.]+\/s$/)).toBeVisible({ timeout: 3_000 });
+    }).toPass({ timeout: 90_000 });
+    await page.getByRole('main').getByRole('link', { name: 'Domains', exact: true }).click();
     const route = page.getByRole('listitem').filter({ hasText: DOMAIN });
     await expect(route.getByRole('definition').first()).toHaveText(/^[\d.]+\/s$/, { timeout: 40_000 });
   });

@@ -111,9 +111,8 @@ export function testWorkflows(pageOf: () => Page): void {
 
   test('read the logs of all tasks of a service', async () => {
     const user = await openOverview();
-    await user.goTo('Services');
     await user.click(page.getByRole('button', { name: 'Logs of hello', exact: true }));
-    expect(user.effort).toEqual({ clicks: 2, fields: 0 });
+    expect(user.effort).toEqual({ clicks: 1, fields: 0 });
     for (const task of ['hello.1', 'hello.2', 'hello.3']) {
       await expect(page.getByRole('log')).toContainText(task);
     }
