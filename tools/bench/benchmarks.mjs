@@ -118,6 +118,7 @@ const SINGLE = {
       only: only('overview', 'services', 'map', 'service', 'stack'),
       rounds: integer('rounds of each measurement', 5),
       peer: directory('compare with the console build in this directory'),
+      slow: flag('emulate a 4G connection and a CPU that is four times slower'),
     },
   },
   cluster: {

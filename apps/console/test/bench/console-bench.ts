@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { chromium, type Browser, type Page } from '@playwright/test';
+import { chromium, type Browser, type CDPSession, type Page } from '@playwright/test';
 
 import { benchOptions, figureTable, median, type BenchFigure } from '@skep/kernel/testing';
 
@@ -15,6 +15,7 @@ const flags = benchOptions() as {
   readonly only: readonly (keyof typeof PAGES)[];
   readonly rounds: number;
   readonly peer?: string;
+  readonly slow: boolean;
 };
 
 const PAGES = {
@@ -33,17 +34,22 @@ const STACK = `services:
 `;
 
 const METRICS = [
-  { key: 'coldMs', name: 'LCP, cold cache', unit: 'ms', goal: '900 ms' },
+  { key: 'coldMs', name: 'LCP, cold cache', unit: 'ms', goal: '900 ms', slowGoal: '2200 ms' },
   { key: 'warmMs', name: 'LCP, warm cache', unit: 'ms', goal: '500 ms' },
-  { key: 'inpMs', name: 'INP p95, typing in the filter', unit: 'ms', goal: '100 ms' },
+  { key: 'dataMs', name: 'from the open socket to LCP, cold cache', unit: 'ms', goal: '300 ms' },
+  { key: 'inpMs', name: 'INP p95, typing in the filter', unit: 'ms', goal: '100 ms', slowGoal: '200 ms' },
   { key: 'clsPercent', name: 'CLS × 100', unit: '%', goal: '2 %' },
   { key: 'heapMb', name: 'JavaScript heap', unit: 'MB', goal: '120 MB' },
+  { key: 'idlePercent', name: 'idle CPU of the renderer', unit: '%', goal: '2 %' },
 ] as const;
 
 type Sample = Partial<Record<(typeof METRICS)[number]['key'], number>>;
 
 /** Time for lazily loaded panels, which can contain the largest element. */
-const SETTLE_MS = 1_500;
+const SETTLE_MS = flags.slow ? 4_000 : 1_500;
+const IDLE_MS = 5_000;
+/** The "Fast 4G" preset of Chromium's developer tools, in milliseconds and bytes per second. */
+const FAST_4G = { offline: false, latency: 165, downloadThroughput: 1_012_500, uploadThroughput: 168_750 };
 const DELTA_INTERVAL_MS = 50;
 const KEY_INTERVAL_MS = 120;
 /** Narrows the list to ten services and widens it again, four times. */
@@ -94,6 +100,17 @@ async function measureTyping(page: Page, manager: FakeManager): Promise<number> 
   }
 }
 
+async function measureIdle(session: CDPSession): Promise<number> {
+  await session.send('Performance.enable');
+  const cpuSeconds = async () => {
+    const { metrics } = await session.send('Performance.getMetrics');
+    return metrics.find(({ name }) => name === 'ProcessTime')?.value ?? Number.NaN;
+  };
+  const start = await cpuSeconds();
+  await sleep(IDLE_MS);
+  return (100 * ((await cpuSeconds()) - start)) / (IDLE_MS / 1_000);
+}
+
 async function measure(browser: Browser, manager: FakeManager, name: keyof typeof PAGES): Promise<Sample> {
   const { path, hasFilter } = PAGES[name];
   // A service that recovers from the previous round moves its row, which is not a shift of the loading page.
@@ -105,6 +122,12 @@ async function measure(browser: Browser, manager: FakeManager, name: keyof typeo
   await signIn(context, manager);
   const page = await context.newPage();
   await trackVitals(page);
+  const session = await context.newCDPSession(page);
+  if (flags.slow) {
+    await session.send('Network.enable');
+    await session.send('Network.emulateNetworkConditions', FAST_4G);
+    await session.send('Emulation.setCPUThrottlingRate', { rate: 4 });
+  }
   const load = async () => {
     // Playwright's locators run on the main thread of the page, so they must not poll while it loads.
     await page.goto(path, { waitUntil: 'commit' });
@@ -115,16 +138,19 @@ async function measure(browser: Browser, manager: FakeManager, name: keyof typeo
   };
   const cold = await load();
   const warm = await load();
+  // The emulation of a slow CPU keeps the renderer busy.
+  const idle = flags.slow ? {} : { idlePercent: await measureIdle(session) };
   const typing = hasFilter ? { inpMs: await measureTyping(page, manager) } : {};
-  const session = await context.newCDPSession(page);
   await session.send('HeapProfiler.collectGarbage');
   const { usedSize } = await session.send('Runtime.getHeapUsage');
   await context.close();
   return {
     coldMs: cold.lcpMs,
     warmMs: warm.lcpMs,
+    dataMs: cold.lcpMs - cold.socketOpenMs,
     clsPercent: 100 * Math.max(cold.cls, warm.cls),
     heapMb: usedSize / 1e6,
+    ...idle,
     ...typing,
   };
 }
@@ -142,7 +168,8 @@ async function measurePage(
       samples.push(await measure(browser, manager, name));
     }
   }
-  return METRICS.flatMap(({ key, name: metric, unit, goal }) => {
+  return METRICS.flatMap(({ key, name: metric, unit, ...goals }) => {
+    const goal = flags.slow ? ('slowGoal' in goals ? goals.slowGoal : '') : goals.goal;
     const [value, peer] = builds.map(({ samples }) => {
       const values = samples.flatMap((sample) => sample[key] ?? []);
       return values.length === 0 ? undefined : median(values);

@@ -4,6 +4,7 @@ import type { Page } from '@playwright/test';
 interface Vitals {
   lcpMs: number;
   cls: number;
+  socketOpenMs: number;
   /** The duration of each interaction by its ID. Interactions below `REPORTED_FROM_MS` are missing. */
   readonly interactions: Record<number, number>;
 }
@@ -18,7 +19,7 @@ function installObservers(durationThreshold: number): void {
     readonly hadRecentInput: boolean;
     readonly interactionId: number;
   }
-  const vitals: Vitals = { lcpMs: 0, cls: 0, interactions: {} };
+  const vitals: Vitals = { lcpMs: 0, cls: 0, socketOpenMs: 0, interactions: {} };
   const observe = (type: string, onEntry: (entry: Entry) => void) => {
     const options = { type, buffered: true, durationThreshold };
     new PerformanceObserver((list) => (list.getEntries() as Entry[]).forEach(onEntry)).observe(options);
@@ -34,6 +35,14 @@ function installObservers(durationThreshold: number): void {
       vitals.interactions[interactionId] = Math.max(vitals.interactions[interactionId] ?? 0, duration);
     }
   });
+  window.WebSocket = class extends WebSocket {
+    constructor(...args: ConstructorParameters<typeof WebSocket>) {
+      super(...args);
+      this.addEventListener('open', () => {
+        vitals.socketOpenMs ||= performance.now();
+      });
+    }
+  };
   Object.assign(window, { vitals });
 }
 
