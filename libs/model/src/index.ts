@@ -331,13 +331,7 @@ export {
   retainedRevisions,
   rollbackTarget,
 } from './service-revisions.ts';
-export {
-  FILE_DIGEST_LABEL,
-  Stack,
-  StackSnapshot,
-  type GoodStackRevision,
-  type StackReleases,
-} from './stack.ts';
+export { Stack, StackSnapshot, type GoodStackRevision, type StackReleases } from './stack.ts';
 export { GitCommit, StackGit, StackGitBuild, StackGitOwner } from './stack-git.ts';
 export { START_AFTER_LABEL, formatStartAfter, startAfterOf, type StartAfter } from './start-order.ts';
 export { stopSettingsOf, withStopSettings } from './stop-settings.ts';
@@ -460,7 +454,7 @@ export {
   logSettingsOf,
 } from './log-settings.ts';
 export { AlertThresholds } from './alert-thresholds.ts';
-export { ORIGINAL_NAME_LABEL, STACK_IMAGE_LABEL, STACK_LABEL } from './stack-label.ts';
+export { FILE_DIGEST_LABEL, ORIGINAL_NAME_LABEL, STACK_IMAGE_LABEL, STACK_LABEL } from './stack-label.ts';
 export { MASKED_PATHS, READONLY_PATHS } from './protected-paths.ts';
 export { BUILD_TIMEOUT_MS, BuildOptions, BuildRecord, BuildTimeoutMs, type BuiltImage } from './build.ts';
 export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel, runsOncePerSlot } from './at-most-once.ts';

@@ -6,12 +6,6 @@ import { QuotaUsage } from './quota.ts';
 import { StackGit } from './stack-git.ts';
 
 /**
- * The service label with a digest of the service's Compose definition at its last deploy. Docker clients preserve it in
- * an update, and drop it when they deploy a stack file.
- */
-export const FILE_DIGEST_LABEL = 'skep.deployed';
-
-/**
  * A self-contained snapshot of one stack revision. A rollback needs none of the files that the Compose file referred
  * to.
  */

@@ -1,5 +1,6 @@
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 import { isRecord, ownValue } from '@skep/kernel/json';
+import { FILE_DIGEST_LABEL, STACK_IMAGE_LABEL } from '@skep/model/stack-label';
 
 /** A JSON merge patch (RFC 7396): listed fields change, `null` removes a field, and the rest is kept. */
 export type Patch = Readonly<Record<string, unknown>>;
@@ -82,7 +83,7 @@ export interface SpecChange {
 }
 
 /** A deployment of a stack sets these labels, and they only repeat its other changes. */
-export const DERIVED_PATHS = new Set(['labels.skep.deployed', 'labels.com.docker.stack.image']);
+export const DERIVED_PATHS = new Set([`labels.${FILE_DIGEST_LABEL}`, `labels.${STACK_IMAGE_LABEL}`]);
 
 /** Returns the fields that differ between two specs, in spec order. A list counts as one field. */
 export function specChanges(before: unknown, after: unknown, path = ''): readonly SpecChange[] {
