@@ -19,6 +19,7 @@ test.each([
   ['with "swarm --project a secret create x FILE"', 'with [Secrets](/secrets?project=a)'],
   ['see "swarm stack git STACK --forget-host-key"', 'see [Applications › Git](/)'],
   ['see "swarm floating-ip set"', 'see [Domains › Floating IP](/domains?tab=proxy)'],
+  ['see "swarm schedule history job"', 'see [Service job › Schedule](/service?name=job)'],
   ['see "swarm service autoscale set web"', 'see [Service web › Scaling](/service?name=web&tab=scaling)'],
   ['mount its disk, or pass --empty to start', 'mount its disk, or use “Start empty” to start'],
   ['run "swarm leave --force" on it', 'run "swarm leave --force" on it'],

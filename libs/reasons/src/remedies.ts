@@ -25,10 +25,6 @@ const named = (kind: 'Service' | 'Volume' | 'Node' | 'Project', action = ''): De
     list: page(`${path}s`, `${kind}s${suffix}`),
   };
 };
-const serviceTab = (tab: string, label: string): Destination => ({
-  ...named('Service', label),
-  href: `/service?name={}&tab=${tab}`,
-});
 const setting = (name: string): Destination => page('/settings/cluster', `Cluster settings › ${name}`);
 
 /** By the first words of a command. The longest match wins. */
@@ -63,10 +59,10 @@ const DESTINATIONS: Readonly<Record<string, Destination>> = {
   recover: page('/volumes/recovery', 'Recovery'),
   'recover --finish': page('/volumes/recovery', 'Recovery › Resume backups'),
   registry: page('/settings/registries', 'Registries'),
-  'schedule cancel': serviceTab('schedule', 'Schedule'),
-  'schedule history': serviceTab('schedule', 'Schedule'),
+  'schedule cancel': named('Service', 'Schedule'),
+  'schedule history': named('Service', 'Schedule'),
   secret: page('/secrets', 'Secrets'),
-  'service autoscale set': serviceTab('scaling', 'Scaling'),
+  'service autoscale set': { ...named('Service', 'Scaling'), href: '/service?name={}&tab=scaling' },
   'service promote': named('Service', 'Promote'),
   'service ps': named('Service'),
   'service rm': named('Service', 'Remove'),
