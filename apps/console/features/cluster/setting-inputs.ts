@@ -26,7 +26,7 @@ export interface SettingInput {
   readonly label: string;
   readonly hint: string;
   /** Shown if `parse` returns undefined. The default is the hint. */
-  readonly error?: string;
+  readonly error?: string | ((text: string) => string);
   readonly text: string;
   readonly type?: 'number' | 'long' | 'checkbox';
   readonly parse: (text: string) => unknown;
@@ -34,6 +34,7 @@ export interface SettingInput {
 
 const DAY_MS = 86_400_000;
 const listOf = (text: string) => text.split(/[\s,]+/).filter((entry) => entry !== '');
+const invalidPortOf = (text: string) => listOf(text).find((range) => parsePortRange(range) === undefined);
 
 /** An input for `value` in multiples of `unit`. It accepts a decimal comma. */
 function amount(value: number, unit: number, isValid: (typed: number) => boolean) {
@@ -74,7 +75,7 @@ export function settingInputs(
     label: t(`reservation.${key}`),
     hint: t(`reservation.hints.${key}`),
   });
-  const texts = (key: `addressPools.${'pools' | 'length'}` | `reservedPorts.${'ports' | 'delay'}`) => ({
+  const texts = (key: `addressPools.${'pools' | 'length'}` | 'reservedPorts.delay') => ({
     label: t(key),
     hint: t(`${key}Hint`),
     error: t(`${key}Error`),
@@ -148,11 +149,12 @@ export function settingInputs(
     reservedPorts: [
       {
         path: 'reservedPorts',
-        ...texts('reservedPorts.ports'),
+        label: t('reservedPorts.ports'),
+        hint: t('reservedPorts.portsHint'),
+        error: (text) => t('reservedPorts.portsError', { value: invalidPortOf(text) ?? '' }),
         type: 'long',
         text: cluster.reservedPorts?.join(', ') ?? '',
-        parse: (text) =>
-          listOf(text).every((range) => parsePortRange(range) !== undefined) ? listOf(text) : undefined,
+        parse: (text) => (invalidPortOf(text) === undefined ? listOf(text) : undefined),
       },
       {
         path: 'portTakeoverDelayMs',

@@ -42,7 +42,8 @@ export function GroupDialog({ group, cluster, ...dialog }: GroupDialogProps) {
       {inputs.map(({ path, label, hint, error = hint, text, type }) => {
         const value = edits[path] ?? text;
         const onChange = (typed: string | boolean) => setEdits({ ...edits, [path]: String(typed) });
-        const field = { path, label, hint, onChange, error: invalid.includes(path) ? error : undefined };
+        const message = typeof error === 'string' ? error : error(value);
+        const field = { path, label, hint, onChange, error: invalid.includes(path) ? message : undefined };
         return type === 'checkbox' ? (
           <Checkbox key={path} {...field} checked={value === 'true'} />
         ) : (

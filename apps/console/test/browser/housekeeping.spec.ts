@@ -42,7 +42,7 @@ test('reserves ports', async ({ context, page, manager, faults }) => {
   await openLive(page, '/settings/cluster');
   await page.getByRole('button', { name: 'Edit ports' }).click();
   await page.getByLabel('Additional ports').fill('5432, 20-10');
-  await expect(page.getByLabel('Additional ports')).toHaveAccessibleDescription(/Enter ports or ranges/);
+  await expect(page.getByText('20-10 is not valid')).toBeVisible();
   await page.getByLabel('Additional ports').fill('5433 9100-9110/udp');
   expect(await axeViolations(page)).toEqual([]);
   await page.keyboard.press('Enter');
