@@ -31,9 +31,20 @@ export function setClockSkew(milliseconds: number): void {
 
 /** Returns the managers' time in milliseconds, rounded down to `everyMs`. Rerenders only when that value changes. */
 export function useNow(everyMs: number): number {
-  return useSyncExternalStore(
-    subscribe,
-    () => nowMs - (nowMs % everyMs),
-    () => 0,
-  );
+  return useAtTime(everyMs, (atMs) => atMs);
+}
+
+/** React reads a snapshot several times, and requires the same value each time. */
+function snapshotOf<T>(everyMs: number, read: (nowMs: number) => T): () => T {
+  let last: { readonly atMs: number; readonly value: T } | undefined;
+  return () => {
+    const atMs = nowMs - (nowMs % everyMs);
+    last = last?.atMs === atMs ? last : { atMs, value: read(atMs) };
+    return last.value;
+  };
+}
+
+/** Returns `read` of the time that `useNow` would return. A tick rerenders only if it changes the result. */
+export function useAtTime<T>(everyMs: number, read: (nowMs: number) => T): T {
+  return useSyncExternalStore(subscribe, snapshotOf(everyMs, read), () => read(0));
 }

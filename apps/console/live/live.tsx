@@ -4,7 +4,7 @@ import { createContext, useCallback, useContext, useMemo, useSyncExternalStore, 
 
 import type { ServiceSummary } from '@skep/reasons';
 
-import { useNow } from './clock.ts';
+import { useAtTime } from './clock.ts';
 import { toFrozenNode, toFrozenSummary } from './frozen.ts';
 import type { Topic } from './protocol.ts';
 import type { NodeRow, RowTypes, TaskRow } from './rows.ts';
@@ -32,41 +32,32 @@ export function useLive(): Live {
   return live;
 }
 
-export function useConnection(): Connection {
+function useConnectionSelector<T>(read: (connection: Connection) => T): T {
   const { client } = useLive();
   const subscribe = useCallback((listener: () => void) => client.subscribe(listener), [client]);
-  return useSyncExternalStore(
-    subscribe,
-    () => client.connection,
-    () => client.connection,
-  );
+  const snapshot = () => read(client.connection);
+  return useSyncExternalStore(subscribe, snapshot, snapshot);
+}
+
+export function useConnection(): Connection {
+  return useConnectionSelector((connection) => connection);
 }
 
 /** Returns the connection while there is no quorum or no manager. Otherwise, its changes cause no render. */
 function useFrozenConnection(isEnabled = true): Connection | undefined {
-  const { client } = useLive();
-  const subscribe = useCallback((listener: () => void) => client.subscribe(listener), [client]);
-  const read = () =>
-    isEnabled && (!client.connection.quorum || isLost(client.connection)) ? client.connection : undefined;
-  return useSyncExternalStore(subscribe, read, read);
+  return useConnectionSelector((each) => (isEnabled && (!each.quorum || isLost(each)) ? each : undefined));
 }
 
 /** Whether nodes can run tasks that the live store does not have, because they belong to other projects. */
 export function useIsFiltered(): boolean {
-  const { client } = useLive();
-  const subscribe = useCallback((listener: () => void) => client.subscribe(listener), [client]);
-  const read = () => client.connection.welcome?.isFiltered === true;
-  return useSyncExternalStore(subscribe, read, read);
+  return useConnectionSelector(({ welcome }) => welcome?.isFiltered === true);
 }
 
 function useStoreSelector<T>(key: string, read: (store: LiveStore) => T): T {
   const { store } = useLive();
   const subscribe = useCallback((listener: () => void) => store.subscribe(key, listener), [store, key]);
-  return useSyncExternalStore(
-    subscribe,
-    () => read(store),
-    () => read(store),
-  );
+  const snapshot = () => read(store);
+  return useSyncExternalStore(subscribe, snapshot, snapshot);
 }
 
 export function useIsLoaded(): boolean {
@@ -111,8 +102,7 @@ export function useStoredRows<T extends Topic>(topic: T): readonly RowTypes[T][]
  */
 export function useThrottledTasks(): readonly TaskRow[] {
   const { store } = useLive();
-  useNow(1_000);
-  return store.list('tasks') as readonly unknown[] as readonly TaskRow[];
+  return useAtTime(1_000, () => store.list('tasks')) as readonly unknown[] as readonly TaskRow[];
 }
 
 /** With more tasks than this, pages render only what is near the viewport. */
@@ -142,13 +132,12 @@ export function useSummary(service: RowTypes['services'] | undefined): ServiceSu
   const tasks = useTasksOf('service', service?.id);
   const nodes = useStoredRows('nodes');
   const isFrozen = useFrozenConnection() !== undefined;
-  const nowMs = useNow(5_000);
-  const health = useHealthOf('service', service?.id ?? '');
-  return useMemo(() => {
-    const summary =
-      service && summaryOf(service, tasks, { nodeOf: nodeLookup(nodes), nowMs, health }).summary;
-    return summary !== undefined && isFrozen ? toFrozenSummary(summary) : summary;
-  }, [service, tasks, nodes, health, nowMs, isFrozen]);
+  const context = { nodeOf: nodeLookup(nodes), health: useHealthOf('service', service?.id ?? '') };
+  const summary = useAtTime(
+    5_000,
+    (nowMs) => service && summaryOf(service, tasks, { ...context, nowMs }).summary,
+  );
+  return useMemo(() => (summary && isFrozen ? toFrozenSummary(summary) : summary), [summary, isFrozen]);
 }
 
 /** Returns all services with their summaries, updated on every change and at least every 5 s. */
@@ -159,13 +148,13 @@ export function useSummaries(): readonly SummarisedService[] {
   const tasks = useRows('tasks');
   const nodes = useStoredRows('nodes');
   const isFrozen = useFrozenConnection() !== undefined;
-  const nowMs = useNow(5_000);
-  return useMemo(() => {
-    const tasksOf = (id: string) =>
-      store.indexed('tasksByService', id) as readonly unknown[] as readonly TaskRow[];
-    const all = summariesOf({ services, tasks, tasksOf, nodes, health }, nowMs);
-    return isFrozen ? all.map((each) => ({ ...each, summary: toFrozenSummary(each.summary) })) : all;
-  }, [store, services, tasks, nodes, health, nowMs, isFrozen]);
+  const tasksOf = (id: string) =>
+    store.indexed('tasksByService', id) as readonly unknown[] as readonly TaskRow[];
+  const all = useAtTime(5_000, (nowMs) => summariesOf({ services, tasks, tasksOf, nodes, health }, nowMs));
+  return useMemo(
+    () => (isFrozen ? all.map((each) => ({ ...each, summary: toFrozenSummary(each.summary) })) : all),
+    [all, isFrozen],
+  );
 }
 
 const REVISION_TIMEOUT_MS = 3_000;

@@ -41,7 +41,7 @@ export function Legend({ by }: { readonly by: ColourBy }) {
   return (
     <ul
       aria-label={t('legend')}
-      className="flex flex-wrap items-center gap-x-4 gap-y-1 px-4 pb-3 text-xs text-muted sm:px-6"
+      className="no-pulse flex flex-wrap items-center gap-x-4 gap-y-1 px-4 pb-3 text-xs text-muted sm:px-6"
     >
       {by === 'state'
         ? LEGEND.map(([glyph, family, label]) => (

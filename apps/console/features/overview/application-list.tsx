@@ -1,7 +1,7 @@
 'use client';
 
 import { ScrollText, Variable } from 'lucide-react';
-import { useCallback, useMemo, type ReactNode } from 'react';
+import { memo, useCallback, useMemo, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { useDomainsByService } from '../../api/use-domains.ts';
@@ -60,7 +60,7 @@ function TrafficCell({ traffic }: { readonly traffic: Traffic | undefined }) {
 }
 
 /** Opens the two tabs that a developer needs most often. */
-function Shortcuts({ row: { kind, name } }: { readonly row: Application }) {
+const Shortcuts = memo(function Shortcuts({ row: { kind, name } }: { readonly row: Application }) {
   const t = useTranslations();
   const navigate = useNavigate();
   const open = (tab: string) => () => navigate(routes[kind]({ name, tab }));
@@ -74,7 +74,7 @@ function Shortcuts({ row: { kind, name } }: { readonly row: Application }) {
       </IconButton>
     </>
   );
-}
+});
 
 function useColumns(): readonly Column<Application>[] {
   const t = useTranslations();

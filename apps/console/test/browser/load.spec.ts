@@ -4,7 +4,7 @@ import type { Task } from '@skep/model';
 
 import type { FakeManager } from '../fake-manager/server.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
-import { takeRenders, trackRenders } from './render-tracker.ts';
+import { takeRenders, tickClock, trackRenders } from './render-tracker.ts';
 
 /**
  * Measures the cost of one busy second: 500 changes among 1,000 tasks, in 25 messages. The tests count bytes and
@@ -168,6 +168,18 @@ test('the service list renders only the visible rows while the filter has the fo
   await expect(filter).toHaveAttribute('data-rows', '0');
 });
 
+test('the clock rerenders only the rows whose text changes', async ({ page }) => {
+  const hoursMs = 3 * 3_600_000;
+  for (const path of ['/', '/services']) {
+    await openTracked(page, path);
+    await tickClock(page, hoursMs);
+    await expect(page.locator('tr[data-row] time').first()).toHaveText(/^3\sh ago$/);
+    await takeRenders(page, QUIET_MS);
+    await tickClock(page, hoursMs + 60_000);
+    expect((await takeRenders(page, QUIET_MS)).regions.filter((place) => place !== 'page')).toEqual([]);
+  }
+});
+
 test('long lists do not animate their starting tasks', async ({ page, manager }) => {
   for (const path of ['/services', '/map']) {
     const socket = await openTracked(page, path);
@@ -175,6 +187,7 @@ test('long lists do not animate their starting tasks', async ({ page, manager })
     const pulsing = page.locator(':is([data-row], [data-task]) .animate-pulse-soft');
     await expect(pulsing.first()).toHaveCSS('animation-name', 'none');
   }
+  await expect(page.locator('li > [data-glyph=starting]').first()).toHaveCSS('animation-name', 'none');
 });
 
 test('the map rerenders only the nodes whose tasks changed', async ({ page, manager }) => {

@@ -54,6 +54,7 @@ function installRenderHook(): void {
   const realSetInterval = setInterval;
   const realSetTimeout = setTimeout;
   type Run = (...args: unknown[]) => void;
+  const clocks: Run[] = [];
   Object.assign(window, {
     __REACT_DEVTOOLS_GLOBAL_HOOK__: {
       supportsFiber: true,
@@ -69,9 +70,15 @@ function installRenderHook(): void {
       places.clear();
       return taken;
     },
+    tickClock: (aheadMs: number) => {
+      const now = Date.now.bind(Date);
+      Date.now = () => now() + aheadMs;
+      clocks.forEach((run) => run());
+      Date.now = now;
+    },
     // Disable the clock, polling and the delayed reload of history, so that only stream messages cause renders.
     setInterval: (run: Run, ms: number, ...args: unknown[]) =>
-      ms === 1_000 ? 0 : realSetInterval(run, ms, ...args),
+      ms === 1_000 ? -clocks.push(run) : realSetInterval(run, ms, ...args),
     setTimeout: (run: Run, ms: number, ...args: unknown[]) =>
       ms >= 1_500 ? 0 : realSetTimeout(run, ms, ...args),
   });
@@ -90,4 +97,12 @@ export function takeRenders(page: Page, delayMs = 0): Promise<Renders> {
     });
     return (window as unknown as { readonly takeRenders: () => Renders }).takeRenders();
   }, delayMs);
+}
+
+/** Runs one tick of the page's disabled clock, at a time in the future. */
+export function tickClock(page: Page, aheadMs: number): Promise<void> {
+  return page.evaluate(
+    (ms) => (window as unknown as { readonly tickClock: (ms: number) => void }).tickClock(ms),
+    aheadMs,
+  );
 }

@@ -3,7 +3,7 @@
 import { Fragment } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import { useNow } from '../../live/clock.ts';
+import { useAtTime, useNow } from '../../live/clock.ts';
 import { usePreferences } from '../browser/preferences.ts';
 import { Tooltip } from '../popups/tooltip.tsx';
 import { scaleCpus, scaleShare } from './small-amounts.ts';
@@ -162,9 +162,7 @@ export function RelTime({ atMs }: { readonly atMs: number }) {
   const format = useFormatter();
   const { time } = usePreferences();
   const t = useTranslations('common');
-  // An older time shows no seconds, so it does not rerender every second.
-  const isRecent = useNow(30_000) - atMs < 2 * MINUTE_MS;
-  const ageMs = useNow(isRecent ? 1_000 : 30_000) - atMs;
+  const ageMs = useAtTime(1_000, (nowMs) => roundAge(nowMs - atMs));
   const duration = useDuration();
   // Reproducible images have the epoch as their date, and Go's zero time is before it.
   if (atMs <= 0) {
@@ -175,7 +173,7 @@ export function RelTime({ atMs }: { readonly atMs: number }) {
     time === 'relative'
       ? ageMs < 5_000
         ? t('justNow')
-        : t('ago', { age: duration(roundAge(ageMs)) })
+        : t('ago', { age: duration(ageMs) })
       : format.dateTime(atMs, { month: 'short', day: 'numeric', ...CLOCK });
   return (
     <Tooltip text={full}>
