@@ -115,10 +115,19 @@ const SINGLE = {
     summary: 'Measure the built console with 1,000 tasks: load time, input latency, layout shift, memory',
     options: {
       json,
-      only: only('overview', 'services', 'map', 'service', 'stack'),
+      only: only('overview', 'services', 'map', 'tasks', 'service', 'stack'),
       rounds: integer('rounds of each measurement', 5),
       peer: directory('compare with the console build in this directory'),
       slow: flag('emulate a 4G connection and a CPU that is four times slower'),
+    },
+  },
+  'console-load': {
+    entry: 'apps/console/test/bench/console-load-bench.ts',
+    summary: 'Measure an open console: its heap with logs and over time, and its cost on the manager',
+    options: {
+      json,
+      only: only('logs', 'soak', 'clients'),
+      minutes: integer('duration of the soak', 30),
     },
   },
   cluster: {

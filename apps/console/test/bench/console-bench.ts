@@ -1,12 +1,13 @@
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { chromium, type Browser, type CDPSession, type Page } from '@playwright/test';
+import type { Browser, CDPSession, Page } from '@playwright/test';
 
 import { benchOptions, figureTable, median, type BenchFigure } from '@skep/kernel/testing';
 
-import { OUT, signIn, waitUntilLive } from '../browser/fixture.ts';
+import { OUT, waitUntilLive } from '../browser/fixture.ts';
 import { startFakeManager, type FakeManager } from '../fake-manager/server.ts';
+import { heapMb, launchBrowser, newPage, secondsOf, startDeltas } from './rig.ts';
 import { interactionP95, readVitals, trackVitals } from './web-vitals.ts';
 
 /** Measures the web vitals of the built console with 100 services and 1,000 tasks, in Chromium without a GPU. */
@@ -22,6 +23,7 @@ const PAGES = {
   overview: { path: '/', hasFilter: false },
   services: { path: '/services', hasFilter: true },
   map: { path: '/map', hasFilter: true },
+  tasks: { path: '/map?view=table', hasFilter: true },
   service: { path: '/service?name=app001_web', hasFilter: false },
   stack: { path: '/stack?name=shop', hasFilter: false },
 } as const;
@@ -38,6 +40,7 @@ const METRICS = [
   { key: 'warmMs', name: 'LCP, warm cache', unit: 'ms', goal: '500 ms' },
   { key: 'dataMs', name: 'from the open socket to LCP, cold cache', unit: 'ms', goal: '300 ms' },
   { key: 'inpMs', name: 'INP p95, typing in the filter', unit: 'ms', goal: '100 ms', slowGoal: '200 ms' },
+  { key: 'keyMs', name: 'script time of a key in the filter', unit: 'ms', goal: '16 ms' },
   { key: 'clsPercent', name: 'CLS × 100', unit: '%', goal: '2 %' },
   { key: 'heapMb', name: 'JavaScript heap', unit: 'MB', goal: '120 MB' },
   { key: 'idlePercent', name: 'idle CPU of the renderer', unit: '%', goal: '2 %' },
@@ -47,10 +50,10 @@ type Sample = Partial<Record<(typeof METRICS)[number]['key'], number>>;
 
 /** Time for lazily loaded panels, which can contain the largest element. */
 const SETTLE_MS = flags.slow ? 4_000 : 1_500;
-const IDLE_MS = 5_000;
+/** Two intervals of the usage figures. */
+const IDLE_MS = 20_000;
 /** The "Fast 4G" preset of Chromium's developer tools, in milliseconds and bytes per second. */
 const FAST_4G = { offline: false, latency: 165, downloadThroughput: 1_012_500, uploadThroughput: 168_750 };
-const DELTA_INTERVAL_MS = 50;
 const KEY_INTERVAL_MS = 120;
 /** Narrows the list to ten services and widens it again, four times. */
 const KEYS = Array.from({ length: 4 }, () => [
@@ -58,71 +61,48 @@ const KEYS = Array.from({ length: 4 }, () => [
   ...Array.from({ length: 5 }, () => 'Backspace'),
 ]).flat();
 
-/** Makes one task after the other `starting`, 20 per second. The returned function stops and reverts the changes. */
-function startDeltas({ world }: FakeManager): () => void {
-  const tasks = world.view.list('task');
-  let count = 0;
-  const timer = setInterval(() => {
-    const task = tasks[count];
-    count += 1;
-    if (task !== undefined) {
-      const { id, status } = task;
-      world.changeInBatches((tx) => {
-        tx.patch('task', id, {
-          status: { ...status, container: { ...status.container, health: 'starting' } },
-        });
-      });
-    }
-  }, DELTA_INTERVAL_MS);
-  return () => {
-    clearInterval(timer);
-    for (const { id, status } of tasks.slice(0, count)) {
-      world.changeInBatches((tx) => {
-        tx.patch('task', id, { status });
-      });
-    }
-  };
-}
-
-async function measureTyping(page: Page, manager: FakeManager): Promise<number> {
-  await page.getByRole('searchbox').focus();
-  const stopDeltas = startDeltas(manager);
-  try {
-    for (const key of KEYS) {
-      await page.keyboard.press(key);
-      await sleep(KEY_INTERVAL_MS);
-    }
-    // The browser reports an interaction after its frame.
-    await sleep(SETTLE_MS);
-    return interactionP95(await readVitals(page), KEYS.length);
-  } finally {
-    stopDeltas();
+async function typeKeys(page: Page): Promise<void> {
+  for (const key of KEYS) {
+    await page.keyboard.press(key);
+    await sleep(KEY_INTERVAL_MS);
   }
 }
 
-async function measureIdle(session: CDPSession): Promise<number> {
-  await session.send('Performance.enable');
-  const cpuSeconds = async () => {
-    const { metrics } = await session.send('Performance.getMetrics');
-    return metrics.find(({ name }) => name === 'ProcessTime')?.value ?? Number.NaN;
-  };
-  const start = await cpuSeconds();
-  await sleep(IDLE_MS);
-  return (100 * ((await cpuSeconds()) - start)) / (IDLE_MS / 1_000);
+async function measureTyping(page: Page, session: CDPSession, manager: FakeManager): Promise<Sample> {
+  await page.getByRole('searchbox').focus();
+  const stopDeltas = startDeltas(manager);
+  await typeKeys(page);
+  // The browser reports an interaction after its frame.
+  await sleep(SETTLE_MS);
+  const inpMs = interactionP95(await readVitals(page), KEYS.length);
+  stopDeltas();
+  await waitUntilCalm(manager);
+  await sleep(SETTLE_MS);
+  const seconds = await secondsOf(session, 'ScriptDuration', () => typeKeys(page));
+  return { inpMs, keyMs: (1_000 * seconds) / KEYS.length };
 }
 
-async function measure(browser: Browser, manager: FakeManager, name: keyof typeof PAGES): Promise<Sample> {
-  const { path, hasFilter } = PAGES[name];
-  // A service that recovers from the previous round moves its row, which is not a shift of the loading page.
+async function measureIdle(session: CDPSession): Promise<Sample> {
+  // The page first renders the rows below the viewport, and collects the garbage of its start.
+  await sleep(IDLE_MS / 2);
+  const seconds = await secondsOf(session, 'ProcessTime', () => sleep(IDLE_MS));
+  return { idlePercent: (100 * seconds) / (IDLE_MS / 1_000) };
+}
+
+/** A service that recovers moves its row, which would count as a layout shift or as the work of a key. */
+async function waitUntilCalm(manager: FakeManager): Promise<void> {
   const findings = async () => (await manager.admin.call('listFindings', {})).items;
   while ((await findings()).some(({ subject }) => subject.kind === 'service')) {
     await sleep(KEY_INTERVAL_MS);
   }
-  const context = await browser.newContext({ baseURL: manager.url, viewport: { width: 1440, height: 900 } });
-  await signIn(context, manager);
-  const page = await context.newPage();
+}
+
+async function measure(browser: Browser, manager: FakeManager, name: keyof typeof PAGES): Promise<Sample> {
+  const { path, hasFilter } = PAGES[name];
+  await waitUntilCalm(manager);
+  const page = await newPage(browser, manager);
   await trackVitals(page);
-  const session = await context.newCDPSession(page);
+  const session = await page.context().newCDPSession(page);
   if (flags.slow) {
     await session.send('Network.enable');
     await session.send('Network.emulateNetworkConditions', FAST_4G);
@@ -139,17 +119,16 @@ async function measure(browser: Browser, manager: FakeManager, name: keyof typeo
   const cold = await load();
   const warm = await load();
   // The emulation of a slow CPU keeps the renderer busy.
-  const idle = flags.slow ? {} : { idlePercent: await measureIdle(session) };
-  const typing = hasFilter ? { inpMs: await measureTyping(page, manager) } : {};
-  await session.send('HeapProfiler.collectGarbage');
-  const { usedSize } = await session.send('Runtime.getHeapUsage');
-  await context.close();
+  const idle = flags.slow ? {} : await measureIdle(session);
+  const typing = hasFilter ? await measureTyping(page, session, manager) : {};
+  const heap = await heapMb(session);
+  await page.context().close();
   return {
     coldMs: cold.lcpMs,
     warmMs: warm.lcpMs,
     dataMs: cold.lcpMs - cold.socketOpenMs,
     clsPercent: 100 * Math.max(cold.cls, warm.cls),
-    heapMb: usedSize / 1e6,
+    heapMb: heap,
     ...idle,
     ...typing,
   };
@@ -183,10 +162,7 @@ async function measurePage(
 }
 
 const managers: FakeManager[] = [];
-const browser = await chromium.launch({
-  executablePath: '/usr/bin/chromium-headless-shell',
-  args: ['--no-sandbox', '--disable-gpu'],
-});
+const browser = await launchBrowser();
 try {
   for (const root of flags.peer === undefined ? [OUT] : [OUT, resolve(flags.peer)]) {
     const manager = await startFakeManager({ scenario: 'big', hasPast: false, root, port: 0 });
