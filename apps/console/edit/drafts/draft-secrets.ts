@@ -1,3 +1,4 @@
+import { readLocal, writeLocal } from '../../ui/browser/local-storage.ts';
 import type { StoredDraft } from './draft-store.ts';
 
 /** Complete drafts that contain secrets. They survive navigation, but not a reload. */
@@ -8,20 +9,12 @@ const flagOf = (key: string): string => `skep.draft-secrets.${key}`;
 
 export function holdSecrets(key: string, draft: StoredDraft<unknown>): void {
   inMemory.set(key, draft);
-  try {
-    localStorage.setItem(flagOf(key), '');
-  } catch {
-    // Storage can be unavailable in private windows.
-  }
+  writeLocal(flagOf(key), '');
 }
 
 export function releaseSecrets(key: string): void {
   inMemory.delete(key);
-  try {
-    localStorage.removeItem(flagOf(key));
-  } catch {
-    // Without storage, there is no flag to remove.
-  }
+  writeLocal(flagOf(key), undefined);
 }
 
 export function heldDraft<T>(key: string): StoredDraft<T> | undefined {
@@ -30,9 +23,5 @@ export function heldDraft<T>(key: string): StoredDraft<T> | undefined {
 
 /** Whether the draft had secrets before a reload or in another tab. */
 export function hasLostSecrets(key: string): boolean {
-  try {
-    return !inMemory.has(key) && localStorage.getItem(flagOf(key)) !== null;
-  } catch {
-    return false;
-  }
+  return !inMemory.has(key) && readLocal(flagOf(key)) !== undefined;
 }

@@ -1,3 +1,5 @@
+import { readLocal, writeLocal } from '../../ui/browser/local-storage.ts';
+
 /** Unapplied user input, stored in IndexedDB. Secrets are never stored. */
 export interface StoredDraft<T> {
   readonly value: T;
@@ -6,6 +8,8 @@ export interface StoredDraft<T> {
 
 const DATABASE = 'skep';
 const DRAFTS = 'drafts';
+/** A closing page can lose its transaction, so the local storage has each write until it is committed. */
+const journalOf = (key: string): string => `skep.draft-journal.${key}`;
 
 /** It stays open, because a page that is unloading can commit a transaction, but cannot wait for a connection. */
 let connection: IDBDatabase | undefined;
@@ -54,28 +58,35 @@ async function withDrafts<T>(
 /** Returns the draft under `key`, or `undefined` if there is none or storage is unavailable. */
 export async function loadDraft<T>(key: string): Promise<StoredDraft<T> | undefined> {
   try {
-    return (
-      (await withDrafts('readonly', (store) => store.get(key) as IDBRequest<StoredDraft<T> | undefined>)) ??
-      undefined
-    );
+    const uncommitted = readLocal(journalOf(key));
+    if (uncommitted === undefined) {
+      return await withDrafts(
+        'readonly',
+        (store) => store.get(key) as IDBRequest<StoredDraft<T> | undefined>,
+      );
+    }
+    const draft = (JSON.parse(uncommitted) as StoredDraft<T> | null) ?? undefined;
+    void saveDraft(key, draft);
+    return draft;
   } catch {
     return undefined;
   }
 }
 
-export async function saveDraft<T>(key: string, draft: StoredDraft<T>): Promise<void> {
+/** Stores a draft, or deletes it if it is undefined. */
+export async function saveDraft<T>(key: string, draft: StoredDraft<T> | undefined): Promise<void> {
+  const text = JSON.stringify(draft ?? null);
+  writeLocal(journalOf(key), text);
   try {
-    await withDrafts('readwrite', (store) => store.put(draft, key));
+    await withDrafts(
+      'readwrite',
+      (store) => (draft ? store.put(draft, key) : store.delete(key)) as IDBRequest<unknown>,
+    );
+    if (readLocal(journalOf(key)) === text) {
+      writeLocal(journalOf(key), undefined);
+    }
   } catch {
     // Storage can be unavailable in private windows. The text is still on the page.
-  }
-}
-
-export async function deleteDraft(key: string): Promise<void> {
-  try {
-    await withDrafts('readwrite', (store) => store.delete(key) as IDBRequest<unknown>);
-  } catch {
-    // Without storage, there is no draft to delete.
   }
 }
 

@@ -3,7 +3,7 @@
 import { useCallback, useEffect, useRef, useState } from 'react';
 
 import { hasLostSecrets, heldDraft, holdSecrets, releaseSecrets } from './draft-secrets.ts';
-import { deleteDraft, loadDraft, saveDraft } from './draft-store.ts';
+import { loadDraft, saveDraft } from './draft-store.ts';
 
 const SAVE_AFTER_MS = 500;
 
@@ -81,7 +81,7 @@ export function useDraft<T>(
       const pending = unsaved.current;
       unsaved.current = undefined;
       const isEdited = !isJsonEqual(pending, baseRef.current);
-      void (isEdited ? saveDraft(key, { value: pending, savedAtMs: Date.now() }) : deleteDraft(key));
+      void saveDraft(key, isEdited ? { value: pending, savedAtMs: Date.now() } : undefined);
     }
   }, [key]);
 
@@ -112,7 +112,7 @@ export function useDraft<T>(
     unsaved.current = undefined;
     setRestoredAtMs(undefined);
     releaseSecrets(key);
-    void deleteDraft(key);
+    void saveDraft(key, undefined);
   }, [key]);
   const discard = useCallback(() => {
     done();

@@ -1,4 +1,5 @@
 import type { ManagerAddress } from '../../live/protocol.ts';
+import { writeLocal } from '../../ui/browser/local-storage.ts';
 
 const MANAGERS_KEY = 'skep.managers';
 
@@ -7,14 +8,7 @@ export function rememberManagers(managers: readonly ManagerAddress[]): void {
   if (managers.length === 0) {
     return;
   }
-  try {
-    localStorage.setItem(
-      MANAGERS_KEY,
-      JSON.stringify(managers.map(({ id, name, url }) => ({ id, name, url }))),
-    );
-  } catch {
-    // Without storage, only the addresses from this visit are available.
-  }
+  writeLocal(MANAGERS_KEY, JSON.stringify(managers.map(({ id, name, url }) => ({ id, name, url }))));
 }
 
 function isManager(value: unknown): value is ManagerAddress {

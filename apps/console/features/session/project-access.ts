@@ -2,6 +2,7 @@ import type { MeView, Permission, ProjectView } from '@skep/contract';
 import { ALL_PROJECTS, DEFAULT_PROJECT } from '@skep/model/project-names';
 
 import type { ProjectSelection } from '../../api/project.ts';
+import { readLocal, writeLocal } from '../../ui/browser/local-storage.ts';
 
 /** The window event after which the session reloads the user's projects and permissions. */
 export const ACCESS_CHANGED = 'skep:access-changed';
@@ -30,17 +31,9 @@ const keyOf = (user: string): string => `skep.project.${user}`;
 
 /** Returns the project that a user last selected in this browser, or an empty string. */
 export function rememberedProject(user: string): string {
-  try {
-    return localStorage.getItem(keyOf(user)) ?? '';
-  } catch {
-    return '';
-  }
+  return readLocal(keyOf(user)) ?? '';
 }
 
 export function rememberProject(user: string, project: string): void {
-  try {
-    localStorage.setItem(keyOf(user), project);
-  } catch {
-    // Without storage, the URL still has the selection.
-  }
+  writeLocal(keyOf(user), project);
 }

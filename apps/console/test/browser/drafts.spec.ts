@@ -40,6 +40,22 @@ test('text that is typed right before a reload is kept', async ({ page }) => {
   }
 });
 
+test('a draft is kept if the browser drops the last write of a closing page', async ({ page }) => {
+  await openLive(page, '/stacks/new?way=template&template=postgres');
+  const name = page.getByLabel('Stack name');
+  await expect(name).toHaveValue('postgres');
+  await page.evaluate(() => {
+    IDBTransaction.prototype.commit = function commit() {
+      this.abort();
+    };
+  });
+  await name.fill('kept');
+  await reload(page);
+  await expect(name).toHaveValue('kept');
+  await expect.poll(() => page.evaluate(() => JSON.stringify(localStorage))).not.toContain('kept');
+  expect(await persisted(page)).toContain('kept');
+});
+
 test('text that is typed as soon as a template appears is kept', async ({ page }) => {
   await page.addInitScript(() => {
     const observer = new MutationObserver(() => {
