@@ -56,6 +56,8 @@ const config: NextConfig = {
   devIndicators: false,
   enablePrerenderSourceMaps: false,
   experimental: {
+    // Without this, a link that is followed while the manager is lost leads to the browser's error page.
+    useOffline: true,
     optimizePackageImports: ['radix-ui', 'lucide-react'],
     // The server bundle only prerenders the pages and is not shipped, so it needs no minifier and no source maps.
     turbopackMinify: { client: true, server: false },

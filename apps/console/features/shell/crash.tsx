@@ -3,6 +3,7 @@
 import { useEffect } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { untilReachable } from '../../ui/browser/reachable.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 
@@ -18,7 +19,7 @@ export function Crash({ error, onRetry }: { readonly error: Error; readonly onRe
     const last = Number(sessionStorage.getItem(RELOADED_KEY) ?? '0');
     if (isChunk && Date.now() - last > RELOAD_GUARD_MS) {
       sessionStorage.setItem(RELOADED_KEY, String(Date.now()));
-      window.location.reload();
+      void untilReachable().then(() => window.location.reload());
     }
   }, [error]);
   return (

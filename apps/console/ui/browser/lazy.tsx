@@ -11,6 +11,8 @@ import {
   type SuspenseProps,
 } from 'react';
 
+import { loadChunk } from './reachable.ts';
+
 let finishedLoads = 0;
 const boundaries = new Set<() => void>();
 const getFinishedLoads = () => finishedLoads;
@@ -32,7 +34,7 @@ function onLoadFinished(): void {
 /** Like React's `lazy`, for a component that is a named export. Render it inside a `LazyBoundary`. */
 export function lazyNamed<P>(load: () => Promise<ComponentType<P>>) {
   return lazy(() => {
-    const loading = load().then((Loaded) => ({ default: Loaded }));
+    const loading = loadChunk(load).then((Loaded) => ({ default: Loaded }));
     // The boundaries render in a later microtask, when React has the result too.
     loading.then(onLoadFinished, onLoadFinished);
     return loading;

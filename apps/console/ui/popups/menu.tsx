@@ -2,6 +2,7 @@
 
 import { cloneElement, useId, useState, type HTMLAttributes, type ReactElement, type ReactNode } from 'react';
 
+import { loadChunk } from '../browser/reachable.ts';
 import { composeHandlers } from './compose-handlers.ts';
 import type { MenuEntry, MenuList } from './menu-list.tsx';
 
@@ -34,7 +35,7 @@ export function Menu({ trigger, entries, heading }: MenuProps) {
     throw failure;
   }
   const open = (element: HTMLElement, isByKey: boolean) => {
-    loadList().then(({ MenuList: List }) => {
+    loadChunk(loadList).then(({ MenuList: List }) => {
       setOpened({ List, element, isByKey });
       setOpen(true);
     }, setFailure);
