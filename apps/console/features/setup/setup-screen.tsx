@@ -1,13 +1,10 @@
 'use client';
 
-import { useRouter } from 'next/navigation';
 import { useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { routes } from '../../navigation/routes.ts';
-import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { setTabTitle } from '../../ui/browser/tab-status.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
@@ -15,12 +12,10 @@ import { TextField } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, errorsByField, toProblem } from '../../ui/status/problem.tsx';
-import { SecondStep } from '../session/second-factor/lazy-second-step.ts';
-import { promptOf } from '../session/second-factor/prompt.ts';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
 import { AuthLayout, strong } from './auth-layout.tsx';
-import { useNewPassword } from './new-password.tsx';
+import { useFirstSignIn } from './first-sign-in.tsx';
 import { useLinkParameters } from './url-fragment.ts';
 
 const NEW_LINK_COMMAND = 'sudo swarm setup-link';
@@ -60,40 +55,15 @@ export function SetupScreen() {
 
 function CreateAdministrator({ token }: { readonly token: string }) {
   const t = useTranslations('session');
-  const router = useRouter();
-  const { bootstrap, signedIn } = useSession();
+  const { bootstrap } = useSession();
   const [username, setUsername] = useState('admin');
-  const newPassword = useNewPassword();
-  const finish = async () => {
-    await signedIn();
-    router.replace(routes.overview());
-  };
-  const action = useMutation(async () => {
-    await call('setUp', {
-      body: {
-        token,
-        username: username.trim(),
-        password: newPassword.password,
-        locale: resolveLocale(preferences().locale, navigator.languages),
-      },
-    });
-    await finish();
-  });
-  const prompt = promptOf(action.error);
-  if (prompt !== undefined) {
-    return (
-      <AuthLayout title={t('signInTitle')}>
-        <SecondStep
-          prompt={prompt}
-          password={newPassword.password}
-          onDone={finish}
-          onBack={() => window.location.assign(routes.login())}
-        />
-      </AuthLayout>
-    );
+  const { form, fields, button, error, secondStep } = useFirstSignIn(t('createAndSignIn'), (body) =>
+    call('setUp', { body: { ...body, token, username: username.trim() } }),
+  );
+  if (secondStep !== undefined) {
+    return secondStep;
   }
-  const { missing } = newPassword;
-  const problem = action.error === undefined ? undefined : toProblem(action.error);
+  const problem = error === undefined ? undefined : toProblem(error);
   const isTokenRejected =
     problem !== undefined && ['permission_denied', 'unauthenticated', 'not_found'].includes(problem.code);
   if (token === '' || isTokenRejected) {
@@ -106,7 +76,7 @@ function CreateAdministrator({ token }: { readonly token: string }) {
       </AuthLayout>
     );
   }
-  const isNameInvalid = 'username' in errorsByField(action.error);
+  const isNameInvalid = 'username' in errorsByField(error);
   return (
     <AuthLayout
       title={t('setupTitle')}
@@ -115,7 +85,7 @@ function CreateAdministrator({ token }: { readonly token: string }) {
         t.rich('setupIntro', { cluster: bootstrap.clusterName, node: bootstrap.nodeName, strong })
       }
     >
-      <Form className="space-y-4" canSubmit={missing === 0} onSubmit={() => void action.run()}>
+      <Form className="space-y-4" {...form}>
         <TextField
           label={t('username')}
           hint={isNameInvalid ? undefined : t('usernameHint')}
@@ -127,17 +97,9 @@ function CreateAdministrator({ token }: { readonly token: string }) {
           value={username}
           onChange={setUsername}
         />
-        {newPassword.fields}
-        {isNameInvalid ? null : <InlineProblem error={action.error} />}
-        <Button
-          type="submit"
-          tone="primary"
-          busy={action.isBusy}
-          blocked={missing > 0 ? t('charactersMissing', { count: missing }) : undefined}
-          className="h-9! w-full"
-        >
-          {t('createAndSignIn')}
-        </Button>
+        {fields}
+        {isNameInvalid ? null : <InlineProblem error={error} />}
+        {button}
       </Form>
     </AuthLayout>
   );
