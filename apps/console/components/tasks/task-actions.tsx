@@ -1,6 +1,7 @@
 'use client';
 
 import { ScrollText, SquareTerminal } from 'lucide-react';
+import { memo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useRow } from '../../live/live.tsx';
@@ -11,19 +12,14 @@ import { IconButton } from '../../ui/controls/button.tsx';
 import { sendDockRequest } from '../dock/dock-requests.ts';
 import { shellBlocker } from './task-rows.ts';
 
-export function TaskActions({ task, name }: { readonly task: TaskRow; readonly name: string }) {
+export const TaskActions = memo(function TaskActions({ task, name }: { task: TaskRow; name: string }) {
   const t = useTranslations('tasks');
   const navigate = useNavigate();
   const node = useRow('nodes', task.nodeId);
   const blocker = shellBlocker(task, node);
   return (
     <span className="inline-flex items-center">
-      <IconButton
-        label={t('logsOf', { name })}
-        onClick={() => {
-          navigate(taskHref(task, 'logs'));
-        }}
-      >
+      <IconButton label={t('logsOf', { name })} onClick={() => navigate(taskHref(task, 'logs'))}>
         <ScrollText size={14} strokeWidth={1.75} />
       </IconButton>
       <IconButton
@@ -37,4 +33,4 @@ export function TaskActions({ task, name }: { readonly task: TaskRow; readonly n
       </IconButton>
     </span>
   );
-}
+});

@@ -1,6 +1,5 @@
 'use client';
 
-import { useRouter } from 'next/navigation';
 import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -12,6 +11,7 @@ import { useNodeOf, useTasksOf } from '../../live/live.tsx';
 import { nodeName, shellName, taskName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { taskHref } from '../../navigation/routes.ts';
+import { useNavigate } from '../../ui/browser/navigate.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { Empty, NoMatch } from '../../ui/layout/states.tsx';
@@ -54,7 +54,7 @@ interface TasksTableProps {
 /** Shows tasks with their usage, and the reason below each failed or blocked task. */
 export function TasksTable({ tasks, label, usage, hidesNode = false }: TasksTableProps) {
   const t = useTranslations('tasks');
-  const router = useRouter();
+  const navigate = useNavigate();
   const nodeOf = useNodeOf();
   const stateOf = useTaskState();
   const headlineOf = useTaskHeadline();
@@ -104,7 +104,7 @@ export function TasksTable({ tasks, label, usage, hidesNode = false }: TasksTabl
           rowHref={({ task }) => taskHref(task)}
           note={reason}
           keys={{
-            l: ({ task }) => router.push(taskHref(task, 'logs')),
+            l: ({ task }) => navigate(taskHref(task, 'logs')),
             x: ({ task, node }) => {
               if (shellBlocker(task, node) === undefined) {
                 sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, node) });

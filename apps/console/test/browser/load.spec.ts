@@ -168,6 +168,15 @@ test('the service list renders only the visible rows while the filter has the fo
   await expect(filter).toHaveAttribute('data-rows', '0');
 });
 
+test('a key in the filter of the task table rerenders no row that still matches', async ({ page }) => {
+  await openTracked(page, '/map?view=table');
+  await page.keyboard.press('/');
+  await takeRenders(page, QUIET_MS);
+  await page.keyboard.press('a');
+  await expect(page).toHaveURL(/q=a$/);
+  expect((await takeRenders(page, QUIET_MS)).regions).toEqual(['page']);
+});
+
 test('the clock rerenders only the rows whose text changes', async ({ page }) => {
   const hoursMs = 3 * 3_600_000;
   for (const path of ['/', '/services']) {
