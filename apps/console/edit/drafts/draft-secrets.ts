@@ -1,4 +1,4 @@
-import { readLocal, writeLocal } from '../../ui/browser/local-storage.ts';
+import { readLocal, writeLocal } from '../../api/local-storage.ts';
 import type { StoredDraft } from './draft-store.ts';
 
 /** Complete drafts that contain secrets. They survive navigation, but not a reload. */

@@ -1,4 +1,4 @@
-import { readLocal, writeLocal } from '../../ui/browser/local-storage.ts';
+import { readLocal, writeLocal } from '../../api/local-storage.ts';
 
 /** Unapplied user input, stored in IndexedDB. Secrets are never stored. */
 export interface StoredDraft<T> {

@@ -1,5 +1,5 @@
+import { writeLocal } from '../../api/local-storage.ts';
 import type { ManagerAddress } from '../../live/protocol.ts';
-import { writeLocal } from '../../ui/browser/local-storage.ts';
 
 const MANAGERS_KEY = 'skep.managers';
 

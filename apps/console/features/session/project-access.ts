@@ -1,8 +1,8 @@
 import type { MeView, Permission, ProjectView } from '@skep/contract';
 import { ALL_PROJECTS, DEFAULT_PROJECT } from '@skep/model/project-names';
 
+import { readLocal, writeLocal } from '../../api/local-storage.ts';
 import type { ProjectSelection } from '../../api/project.ts';
-import { readLocal, writeLocal } from '../../ui/browser/local-storage.ts';
 
 /** The window event after which the session reloads the user's projects and permissions. */
 export const ACCESS_CHANGED = 'skep:access-changed';

@@ -3,7 +3,6 @@
 import { useSyncExternalStore } from 'react';
 
 import { PREFERENCES_KEY } from './before-paint.ts';
-import { writeLocal } from './local-storage.ts';
 
 export type ThemePreference = 'system' | 'dark' | 'light';
 export type Density = 'compact' | 'comfortable';
@@ -53,7 +52,11 @@ export function preferences(): Preferences {
 
 export function setPreferences(change: Partial<Preferences>): void {
   current = { ...preferences(), ...change };
-  writeLocal(PREFERENCES_KEY, JSON.stringify(current));
+  try {
+    localStorage.setItem(PREFERENCES_KEY, JSON.stringify(current));
+  } catch {
+    // Without storage, the preference still applies until the tab closes.
+  }
   applyPreferences();
   for (const listener of listeners) {
     listener();

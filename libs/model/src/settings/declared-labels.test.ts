@@ -12,7 +12,7 @@ const OTHER_NAMES = [
   // Files, systemd units and host names.
   /^skep\.(asc|deb|tar|token|sock|socket|service|slice|example|test)(\.|$)/,
   // Keys in the browser's storage, and fields of image configurations.
-  /^skep\.(dock|draft-secrets|managers|preferences|project|recent|reloaded|sso|build)(\.|$)/,
+  /^skep\.(dock|draft-(journal|secrets)|managers|preferences|project|recent|reloaded|sso|build)(\.|$)/,
 ];
 
 test('the source code and the manual use only declared labels', () => {
