@@ -17,6 +17,7 @@ import { useNewPassword } from './new-password.tsx';
 export function useFirstSignIn(
   label: string,
   send: (body: { password: string; locale: Locale }) => Promise<unknown>,
+  onBack: () => void,
 ) {
   const t = useTranslations('session');
   const router = useRouter();
@@ -31,10 +32,9 @@ export function useFirstSignIn(
     await finish();
   });
   const prompt = promptOf(error);
-  const toLogin = () => window.location.assign(routes.login());
   const secondStep = prompt && (
     <AuthLayout title={t('signInTitle')}>
-      <SecondStep prompt={prompt} password={password} onDone={finish} onBack={toLogin} />
+      <SecondStep prompt={prompt} password={password} onDone={finish} onBack={onBack} />
     </AuthLayout>
   );
   const blocked = missing > 0 ? t('charactersMissing', { count: missing }) : undefined;

@@ -57,8 +57,10 @@ function CreateAdministrator({ token }: { readonly token: string }) {
   const t = useTranslations('session');
   const { bootstrap } = useSession();
   const [username, setUsername] = useState('admin');
-  const { form, fields, button, error, secondStep } = useFirstSignIn(t('createAndSignIn'), (body) =>
-    call('setUp', { body: { ...body, token, username: username.trim() } }),
+  const { form, fields, button, error, secondStep } = useFirstSignIn(
+    t('createAndSignIn'),
+    (body) => call('setUp', { body: { ...body, token, username: username.trim() } }),
+    () => window.location.assign(routes.login()),
   );
   if (secondStep !== undefined) {
     return secondStep;

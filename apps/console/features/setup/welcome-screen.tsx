@@ -1,5 +1,6 @@
 'use client';
 
+import { useRouter } from 'next/navigation';
 import { useEffect } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -19,6 +20,7 @@ import { useLinkParameters } from './url-fragment.ts';
 /** Page for a one-time link. The user sets a password and is signed in. */
 export function WelcomeScreen() {
   const t = useTranslations('session');
+  const router = useRouter();
   const { state } = useSession();
   const fragment = useLinkParameters();
   useEffect(() => {
@@ -26,8 +28,10 @@ export function WelcomeScreen() {
   }, [t]);
   const token = fragment.get('token') ?? '';
   const name = fragment.get('name') ?? '';
-  const { form, fields, button, error, secondStep } = useFirstSignIn(t('saveAndSignIn'), (body) =>
-    call('choosePassword', { body: { ...body, token } }),
+  const { form, fields, button, error, secondStep } = useFirstSignIn(
+    t('saveAndSignIn'),
+    (body) => call('choosePassword', { body: { ...body, token } }),
+    () => router.replace(routes.login()),
   );
   if (secondStep !== undefined) {
     return secondStep;
