@@ -8,7 +8,7 @@ import { STREAM_PATH } from '@skep/contract';
 import { benchOptions, figureTable, type BenchFigure } from '@skep/kernel/testing';
 
 import { STREAM_SUBPROTOCOL, TOPICS } from '../../live/protocol.ts';
-import { OUT, waitUntilLive } from '../browser/fixture.ts';
+import { OUT, openLive } from '../browser/fixture.ts';
 import { startFakeManager, type FakeManager } from '../fake-manager/server.ts';
 import { heapMb, launchBrowser, newPage, startDeltas } from './rig.ts';
 
@@ -35,16 +35,15 @@ const LOG_LINES_PER_SECOND = 5_000;
 const CLIENTS = 50;
 const CLIENT_PHASE_MS = 20_000;
 
-async function openLive(browser: Browser, manager: FakeManager, path: string) {
+async function openPage(browser: Browser, manager: FakeManager, path: string) {
   const page = await newPage(browser, manager);
-  await page.goto(path);
-  await waitUntilLive(page);
+  await openLive(page, path);
   return { page, session: await page.context().newCDPSession(page) };
 }
 
 async function measureLogs(browser: Browser, manager: FakeManager): Promise<BenchFigure[]> {
   manager.linesPerSecond = LOG_LINES_PER_SECOND;
-  const { page, session } = await openLive(browser, manager, '/logs?services=app001_web');
+  const { page, session } = await openPage(browser, manager, '/logs?services=app001_web');
   await sleep((1_000 * LOG_LINES) / LOG_LINES_PER_SECOND);
   await page.getByText('The buffer is full').waitFor({ timeout: MINUTE_MS });
   manager.linesPerSecond = 0;
@@ -55,7 +54,7 @@ async function measureLogs(browser: Browser, manager: FakeManager): Promise<Benc
 
 /** Keeps the list of services open while its tasks change. */
 async function measureSoak(browser: Browser, manager: FakeManager): Promise<BenchFigure[]> {
-  const { page, session } = await openLive(browser, manager, '/services');
+  const { page, session } = await openPage(browser, manager, '/services');
   const stopDeltas = startDeltas(manager, CHANGING_TASKS);
   const heaps: number[] = [];
   for (let minute = 1; minute <= flags.minutes; minute += 1) {
