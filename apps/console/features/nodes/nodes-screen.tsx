@@ -103,35 +103,18 @@ function useColumns(
         ),
         sort: (node) => shareOf(usage.of(node.id)?.usage?.cpusUsed, usage.of(node.id)?.usage?.cpus),
       },
-      {
-        key: 'memory',
-        header: t('memory'),
-        width: '112px',
-        hideBelow: 'lg',
-        cell: (node) => (
-          <ShareCell
-            name={t('memory')}
-            used={usage.of(node.id)?.usage?.memoryUsedBytes}
-            capacity={usage.of(node.id)?.usage?.memoryBytes}
-          />
-        ),
-        sort: (node) =>
-          shareOf(usage.of(node.id)?.usage?.memoryUsedBytes, usage.of(node.id)?.usage?.memoryBytes),
-      },
-      {
-        key: 'disk',
-        header: t('disk'),
-        width: '112px',
-        hideBelow: 'lg',
-        cell: (node) => (
-          <ShareCell
-            name={t('disk')}
-            used={usage.of(node.id)?.usage?.diskUsedBytes}
-            capacity={usage.of(node.id)?.usage?.diskBytes}
-          />
-        ),
-        sort: (node) => shareOf(usage.of(node.id)?.usage?.diskUsedBytes, usage.of(node.id)?.usage?.diskBytes),
-      },
+      ...(['memory', 'disk'] as const).map((key): Column<NodeRow> => {
+        const used = ({ id }: NodeRow) => usage.of(id)?.usage?.[`${key}UsedBytes`];
+        const capacity = ({ id }: NodeRow) => usage.of(id)?.usage?.[`${key}Bytes`];
+        return {
+          key,
+          header: t(key),
+          width: '112px',
+          hideBelow: 'lg',
+          cell: (node) => <ShareCell name={t(key)} used={used(node)} capacity={capacity(node)} />,
+          sort: (node) => shareOf(used(node), capacity(node)),
+        };
+      }),
       {
         key: 'addr',
         header: t('address'),
