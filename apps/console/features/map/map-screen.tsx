@@ -3,7 +3,7 @@
 import { useDeferredValue, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { occupiesNode, taskStateAt } from '@skep/reasons';
+import { occupiesNode } from '@skep/reasons';
 
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { useIsLoaded, useLive, useRows, useThrottledTasks } from '../../live/live.tsx';
@@ -156,7 +156,7 @@ function memoizedFilter(view: MapView): (task: TaskRow, node: NodeRow | undefine
     if (cached !== undefined && cached.node === node) {
       return cached.isShown;
     }
-    const isShown = matchesView(task, node, view, taskStateAt(task, node, view.nowMs));
+    const isShown = matchesView(task, node, view);
     cache.set(task, { node, isShown });
     return isShown;
   };

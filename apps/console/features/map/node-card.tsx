@@ -11,7 +11,7 @@ import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
 import { NodeBadge } from '../../components/cluster/node-badge.tsx';
 import { clusterAllocation, type Allocation } from '../../live/allocation.ts';
 import { useIsLargeCluster, useLive, useTasksOf } from '../../live/live.tsx';
-import { nodeName, type NodeRow } from '../../live/rows.ts';
+import { nodeName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { gridHeight, useNearViewport } from '../../ui/browser/near-viewport.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
@@ -35,15 +35,9 @@ interface NodeCardProps {
 /** Card that shows a node and its tasks. It subscribes to this node's tasks only, so a change re-renders one card. */
 export const NodeCard = memo(function NodeCard({ node, usage, view, isNamed }: NodeCardProps) {
   const t = useTranslations('map');
-  const { store } = useLive();
   const tasks = useTasksOf('node', node.id);
   const { ref, isNear, width } = useNearViewport<HTMLLIElement>(useIsLargeCluster());
   const all = useMemo(() => (isNear ? tilesOf(tasks, node, view) : []), [isNear, tasks, node, view]);
-  const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
-  const fill = clusterAllocation([ready], tasks, (task) => {
-    const service = store.get('services', task.serviceId);
-    return service?.spec.task;
-  });
   const name = nodeName(node);
   const hiddenCount = all.length - TILES_MAX;
   const tiles = hiddenCount > 0 ? all.slice(0, TILES_MAX) : all;
@@ -60,31 +54,7 @@ export const NodeCard = memo(function NodeCard({ node, usage, view, isNamed }: N
         label={t('tasksOn', { node: name })}
         tiles={tiles}
         isNamed={isNamed}
-        head={(isTabStop) => (
-          <>
-            <div className="flex items-center gap-1.5">
-              <Link
-                href={routes.node({ name, id: node.id })}
-                prefetch={false}
-                data-head=""
-                tabIndex={isTabStop ? 0 : -1}
-                className="min-w-0 truncate link py-0.5 font-medium"
-              >
-                {name}
-              </Link>
-              {node.manager?.isLeader === true ? <LeaderMark label={t('leader')} /> : null}
-              <NodeBadge node={node} className="ml-auto text-xs" />
-            </div>
-            <div className="mt-1.5 grid grid-cols-2 gap-3">
-              <NodeBar
-                kind="cpu"
-                used={usage?.cpusUsed === undefined ? undefined : usage.cpusUsed * 1e9}
-                fill={fill.cpu}
-              />
-              <NodeBar kind="memory" used={usage?.memoryUsedBytes} fill={fill.memory} />
-            </div>
-          </>
-        )}
+        head={(isTabStop) => <NodeHead node={node} usage={usage} isTabStop={isTabStop} />}
         foot={
           placeholderCount > 0 ? (
             <div
@@ -104,6 +74,43 @@ export const NodeCard = memo(function NodeCard({ node, usage, view, isNamed }: N
         }
       />
     </li>
+  );
+});
+
+type NodeHeadProps = Pick<NodeCardProps, 'node' | 'usage'> & { readonly isTabStop: boolean };
+
+/** Memoized, because it does not depend on the filter. */
+const NodeHead = memo(function NodeHead({ node, usage, isTabStop }: NodeHeadProps) {
+  const t = useTranslations('map');
+  const { store } = useLive();
+  const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
+  const specOf = (task: TaskRow) => store.get('services', task.serviceId)?.spec.task;
+  const fill = clusterAllocation([ready], useTasksOf('node', node.id), specOf);
+  const name = nodeName(node);
+  return (
+    <>
+      <div className="flex items-center gap-1.5">
+        <Link
+          href={routes.node({ name, id: node.id })}
+          prefetch={false}
+          data-head=""
+          tabIndex={isTabStop ? 0 : -1}
+          className="min-w-0 truncate link py-0.5 font-medium"
+        >
+          {name}
+        </Link>
+        {node.manager?.isLeader === true ? <LeaderMark label={t('leader')} /> : null}
+        <NodeBadge node={node} className="ml-auto text-xs" />
+      </div>
+      <div className="mt-1.5 grid grid-cols-2 gap-3">
+        <NodeBar
+          kind="cpu"
+          used={usage?.cpusUsed === undefined ? undefined : usage.cpusUsed * 1e9}
+          fill={fill.cpu}
+        />
+        <NodeBar kind="memory" used={usage?.memoryUsedBytes} fill={fill.memory} />
+      </div>
+    </>
   );
 });
 

@@ -8,7 +8,16 @@ import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 import { LiveStore } from '../../live/store.ts';
 import { countFieldValues } from '../../ui/lists/chips.ts';
 import { parseFilter } from '../../ui/lists/filter.ts';
-import { LEGEND, SCALES, isSameTile, stepOf, tilesOf, type MapView, type Tile } from './tiles.ts';
+import {
+  LEGEND,
+  SCALES,
+  isSameTile,
+  matchesView,
+  stepOf,
+  tilesOf,
+  type MapView,
+  type Tile,
+} from './tiles.ts';
 
 const VIEW: MapView = {
   by: 'state',
@@ -79,9 +88,21 @@ test('marks a crash-looping slot as failing while its next task runs', () => {
   expect(tileOf(row('a', { loop }), { nowMs: 10_000_000 })).toMatchObject({ family: 'ok' });
 });
 
+test('the filter sees the new state and node name of an unchanged task', () => {
+  const task = row('a', { loop: { count: 4, sinceMs: 40_000, lastMs: 99_000, exitCode: 1 } });
+  const isShown = (filter: string, name: string) => {
+    const node = { spec: { name }, status: { state: 'ready' } } as unknown as NodeRow;
+    return matchesView(task, node, { ...VIEW, terms: parseFilter(filter) });
+  };
+  expect([isShown('node:old', 'old'), isShown('node:old', 'new')]).toEqual([true, false]);
+  const terms = parseFilter('state:attention');
+  expect(tileOf(task, { terms })?.isDim).toBe(false);
+  expect(tileOf(task, { terms, nowMs: 10_000_000 })?.isDim).toBe(true);
+});
+
 test('the legend covers every glyph that a tile can have', () => {
   const listed = LEGEND.map(([glyph, family]) => `${glyph} ${family}`);
-  const lost = { status: { state: 'down' } } as unknown as NodeRow;
+  const lost = { spec: { name: 'n' }, status: { state: 'down' } } as unknown as NodeRow;
   const tasks = TaskState.options.flatMap((state) => [
     row(state, { state }),
     row(state, { state, desiredState: 'shutdown' }),

@@ -11,7 +11,7 @@ import type { ContainerUsage } from '../../api/use-usage.ts';
 import { taskFilterFields } from '../../components/tasks/task-filter.ts';
 import { taskName, type NodeRow, type ServiceRow, type TaskRow } from '../../live/rows.ts';
 import { taskHref } from '../../navigation/routes.ts';
-import { matchesFilter, type Counts, type Term } from '../../ui/lists/filter.ts';
+import { matchesFilter, type Counts, type FilterFields, type Term } from '../../ui/lists/filter.ts';
 
 /** Color modes for running tasks. */
 export const COLOURS = ['state', 'service', 'cpu', 'memory', 'version'] as const;
@@ -128,16 +128,30 @@ function compareTasks(a: TaskRow, b: TaskRow): number {
       : 1;
 }
 
-export function matchesView(
-  task: TaskRow,
-  node: NodeRow | undefined,
-  { terms, names, stateLabel }: MapView,
-  state: ViewState,
-): boolean {
-  return (
-    terms.length === 0 ||
-    matchesFilter(terms, taskFilterFields(task, node, { state, stateLabel: stateLabel(state) }), names)
-  );
+interface Description extends Pick<Tile, 'name' | 'href' | 'stateLabel' | 'family'> {
+  readonly node: NodeRow | undefined;
+  readonly fields: FilterFields;
+}
+
+/** Each key in the filter visits all tasks, so their texts are kept until they change. */
+const descriptions = new WeakMap<TaskRow, Description>();
+
+function describe(task: TaskRow, node: NodeRow | undefined, view: MapView, state: ViewState): Description {
+  const stateLabel = view.stateLabel(state);
+  const known = descriptions.get(task);
+  if (known?.stateLabel === stateLabel && known.family === state.family && known.node === node) {
+    return known;
+  }
+  const fields = taskFilterFields(task, node, { state, stateLabel });
+  const { family } = state;
+  const description = { name: taskName(task, node), href: taskHref(task), stateLabel, family, node, fields };
+  descriptions.set(task, description);
+  return description;
+}
+
+export function matchesView(task: TaskRow, node: NodeRow | undefined, view: MapView): boolean {
+  const { fields } = describe(task, node, view, taskStateAt(task, node, view.nowMs));
+  return matchesFilter(view.terms, fields, view.names);
 }
 
 /** Returns a node's tiles, sorted by service and slot so that a state change never moves a tile. */
@@ -151,16 +165,17 @@ export function tilesOf(
     .toSorted(compareTasks)
     .map((task) => {
       const state = taskStateAt(task, node, view.nowMs);
+      const { name, href, stateLabel, fields } = describe(task, node, view, state);
       return {
         id: task.id,
-        name: taskName(task, node),
-        href: taskHref(task),
+        name,
+        href,
         serviceId: task.serviceId,
-        stateLabel: view.stateLabel(state),
+        stateLabel,
         family: state.family,
         glyph: state.glyph,
         ...colorOf(task, state, view),
-        isDim: !matchesView(task, node, view, state),
+        isDim: !matchesFilter(view.terms, fields, view.names),
       };
     });
 }

@@ -1,5 +1,5 @@
 import clsx from 'clsx';
-import type { ReactNode } from 'react';
+import { memo, type ReactNode } from 'react';
 
 import type { Family, Glyph } from '@skep/reasons';
 
@@ -80,7 +80,7 @@ interface StateGlyphProps {
 }
 
 /** Shows a state's icon. It is hidden from screen readers, so it always needs a label next to it. */
-export function StateGlyph({ glyph, family, size = 12, className }: StateGlyphProps) {
+export const StateGlyph = memo(function StateGlyph({ glyph, family, size = 12, className }: StateGlyphProps) {
   return (
     <svg
       aria-hidden="true"
@@ -93,4 +93,4 @@ export function StateGlyph({ glyph, family, size = 12, className }: StateGlyphPr
       {SHAPES[glyph]}
     </svg>
   );
-}
+});
