@@ -137,7 +137,7 @@ export function TasksTable({ tasks, label, usage, hidesNode = false }: TasksTabl
 
 function useColumns(usage: Usage<TaskUsage>, hidesNode: boolean): readonly Column<Row>[] {
   const t = useTranslations('tasks');
-  const columns = useMemo<readonly Column<Row>[]>(
+  const unmeasured = useMemo<readonly Column<Row>[]>(
     () => [
       {
         key: 'state',
@@ -179,6 +179,28 @@ function useColumns(usage: Usage<TaskUsage>, hidesNode: boolean): readonly Colum
         cell: ({ task }) => <ImageName image={task.image} />,
       },
       {
+        key: 'since',
+        header: t('since'),
+        width: '120px',
+        cell: ({ task, node }) => <MutedTime atMs={stateSinceMs(task, node)} />,
+        sort: ({ task, node }) => stateSinceMs(task, node),
+      },
+      {
+        key: 'id',
+        header: t('id'),
+        width: '120px',
+        hideBelow: 'xl',
+        cell: ({ task }) => <code className="text-muted">{task.id.slice(0, 12)}</code>,
+      },
+    ],
+    [t],
+  );
+  return useMemo(() => {
+    const shown = unmeasured.filter(({ key }) => !hidesNode || key !== 'node');
+    return shown.toSpliced(
+      -2,
+      0,
+      {
         key: 'cpu',
         header: t('cpu'),
         width: '104px',
@@ -196,24 +218,8 @@ function useColumns(usage: Usage<TaskUsage>, hidesNode: boolean): readonly Colum
         cell: ({ task }) => (isEnded(task) ? null : <UsedMemory usage={usage.of(task.id)?.usage} />),
         sort: ({ task }) => usage.of(task.id)?.usage?.memoryUsedBytes ?? -1,
       },
-      {
-        key: 'since',
-        header: t('since'),
-        width: '120px',
-        cell: ({ task, node }) => <MutedTime atMs={stateSinceMs(task, node)} />,
-        sort: ({ task, node }) => stateSinceMs(task, node),
-      },
-      {
-        key: 'id',
-        header: t('id'),
-        width: '120px',
-        hideBelow: 'xl',
-        cell: ({ task }) => <code className="text-muted">{task.id.slice(0, 12)}</code>,
-      },
-    ],
-    [t, usage],
-  );
-  return useMemo(() => columns.filter(({ key }) => !hidesNode || key !== 'node'), [columns, hidesNode]);
+    );
+  }, [t, unmeasured, usage, hidesNode]);
 }
 
 interface TasksTabProps {

@@ -80,11 +80,8 @@ function useColumns(): readonly Column<Application>[] {
   const t = useTranslations();
   const domainsOf = useDomainsByService();
   const { all: usage } = useRouteUsage();
-  return useMemo(() => {
-    const byService = Map.groupBy(usage, ({ service }) => service?.id);
-    const trafficOf = ({ services }: Application) =>
-      totalTraffic(services.flatMap(({ service }) => byService.get(service.id) ?? []));
-    return [
+  const unmeasured = useMemo<readonly Column<Application>[]>(
+    () => [
       {
         key: 'name',
         header: t('overview.application'),
@@ -107,14 +104,6 @@ function useColumns(): readonly Column<Application>[] {
         ),
       },
       {
-        key: 'traffic',
-        header: t('overview.traffic'),
-        width: '170px',
-        hideBelow: 'lg',
-        cell: (row) => <TrafficCell traffic={trafficOf(row)} />,
-        sort: (row) => trafficOf(row)?.requestsPerSecond ?? -1,
-      },
-      {
         key: 'tasks',
         header: t('services.tasks'),
         width: '170px',
@@ -129,8 +118,22 @@ function useColumns(): readonly Column<Application>[] {
         cell: ({ deployment }) => deployment && <DeploymentLine deployment={deployment} />,
         sort: ({ deployment }) => deployment?.createdAtMs ?? 0,
       },
-    ];
-  }, [t, domainsOf, usage]);
+    ],
+    [t, domainsOf],
+  );
+  return useMemo(() => {
+    const byService = Map.groupBy(usage, ({ service }) => service?.id);
+    const trafficOf = ({ services }: Application) =>
+      totalTraffic(services.flatMap(({ service }) => byService.get(service.id) ?? []));
+    return unmeasured.toSpliced(-2, 0, {
+      key: 'traffic',
+      header: t('overview.traffic'),
+      width: '170px',
+      hideBelow: 'lg',
+      cell: (row) => <TrafficCell traffic={trafficOf(row)} />,
+      sort: (row) => trafficOf(row)?.requestsPerSecond ?? -1,
+    });
+  }, [t, unmeasured, usage]);
 }
 
 /** Lists the applications with their health, address, traffic and last deployment. */

@@ -4,12 +4,11 @@ import { useRouter } from 'next/navigation';
 import { useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { ServiceUsage, UsageTrend } from '@skep/contract';
 import { compareSeverity } from '@skep/reasons';
 
 import { useDomainsByService } from '../../api/use-domains.ts';
 import { useTrends } from '../../api/use-trends.ts';
-import { useServiceUsage, type Usage } from '../../api/use-usage.ts';
+import { useServiceUsage } from '../../api/use-usage.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { findingNote } from '../../components/cluster/findings.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
@@ -55,13 +54,14 @@ export function ServicesScreen() {
   );
 }
 
-function useColumns(
-  usage: Usage<ServiceUsage>,
-  trends: ReadonlyMap<string, UsageTrend>,
-): readonly Column<SummarisedService>[] {
+type Columns = readonly Column<SummarisedService>[];
+
+function useColumns(): Columns {
   const t = useTranslations('services');
   const domainsOf = useDomainsByService();
-  return useMemo(
+  const usage = useServiceUsage();
+  const trends = useTrends('services', useCan('cluster.read'));
+  const unmeasured = useMemo<Columns>(
     () => [
       {
         key: 'state',
@@ -105,32 +105,6 @@ function useColumns(
         sort: ({ summary }) => summary.desired,
       },
       {
-        key: 'cpu',
-        header: t('cpu'),
-        width: '136px',
-        align: 'end',
-        hideBelow: 'xl',
-        cell: ({ service }) => (
-          <span className="flex items-center justify-end gap-2">
-            <Sparkline values={trends.get(service.id)?.cpusUsed} className="h-4 w-10 shrink-0" />
-            {/* A minimum width keeps the sparklines aligned. */}
-            <span className="min-w-17 text-right">
-              <UsedCpus usage={usage.of(service.id)?.usage} />
-            </span>
-          </span>
-        ),
-        sort: ({ service }) => usage.of(service.id)?.usage?.cpusUsed ?? -1,
-      },
-      {
-        key: 'memory',
-        header: t('memory'),
-        width: '78px',
-        align: 'end',
-        hideBelow: 'xl',
-        cell: ({ service }) => <UsedMemory usage={usage.of(service.id)?.usage} />,
-        sort: ({ service }) => usage.of(service.id)?.usage?.memoryUsedBytes ?? -1,
-      },
-      {
         key: 'address',
         header: t('address'),
         width: '160px',
@@ -146,7 +120,41 @@ function useColumns(
         sort: ({ service }) => service.updatedAtMs,
       },
     ],
-    [t, usage, trends, domainsOf],
+    [t, domainsOf],
+  );
+  return useMemo(
+    () =>
+      unmeasured.toSpliced(
+        -2,
+        0,
+        {
+          key: 'cpu',
+          header: t('cpu'),
+          width: '136px',
+          align: 'end',
+          hideBelow: 'xl',
+          cell: ({ service }) => (
+            <span className="flex items-center justify-end gap-2">
+              <Sparkline values={trends.get(service.id)?.cpusUsed} className="h-4 w-10 shrink-0" />
+              {/* A minimum width keeps the sparklines aligned. */}
+              <span className="min-w-17 text-right">
+                <UsedCpus usage={usage.of(service.id)?.usage} />
+              </span>
+            </span>
+          ),
+          sort: ({ service }) => usage.of(service.id)?.usage?.cpusUsed ?? -1,
+        },
+        {
+          key: 'memory',
+          header: t('memory'),
+          width: '78px',
+          align: 'end',
+          hideBelow: 'xl',
+          cell: ({ service }) => <UsedMemory usage={usage.of(service.id)?.usage} />,
+          sort: ({ service }) => usage.of(service.id)?.usage?.memoryUsedBytes ?? -1,
+        },
+      ),
+    [t, unmeasured, usage, trends],
   );
 }
 
@@ -182,7 +190,7 @@ function Services() {
   const t = useTranslations('services');
   const router = useRouter();
   const isLoaded = useIsLoaded();
-  const columns = useColumns(useServiceUsage(), useTrends('services', useCan('cluster.read')));
+  const columns = useColumns();
   const openDialog = useServiceDialog();
   const openShell = useServiceShell();
   const steps = useScaleSteps();

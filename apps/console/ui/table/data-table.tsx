@@ -361,21 +361,20 @@ function Grid<T>(props: GridProps<T>) {
   );
 }
 
-interface CellsProps<T> {
+interface CellProps<T> {
   readonly row: T;
-  readonly columns: readonly Column<T>[];
-  /** Whether no checkbox cell precedes them. */
+  readonly column: Column<T>;
+  /** Whether no other cell precedes it. */
   readonly isFirst: boolean;
 }
 
-function CellsOf<T>({ row, columns, isFirst }: CellsProps<T>): ReactNode {
-  return columns.map((column, at) => (
+function CellOf<T>({ row, column, isFirst }: CellProps<T>): ReactNode {
+  return (
     <td
-      key={column.key}
       style={{ maxWidth: column.width }}
       className={clsx(
         'truncate px-2 py-0',
-        at === 0 && isFirst && START,
+        isFirst && START,
         column.align === 'end' && 'text-right',
         column.hideBelow !== undefined && HIDE[column.hideBelow],
         column.width === undefined && 'max-w-0',
@@ -383,6 +382,17 @@ function CellsOf<T>({ row, columns, isFirst }: CellsProps<T>): ReactNode {
     >
       {column.cell(row)}
     </td>
+  );
+}
+
+/** Memoized by column, because new usage figures replace only some columns. */
+const Cell = memo(CellOf) as typeof CellOf;
+
+type CellsProps<T> = Omit<CellProps<T>, 'column'> & Pick<GridProps<T>, 'columns'>;
+
+function CellsOf<T>({ row, columns, isFirst }: CellsProps<T>): ReactNode {
+  return columns.map((column, at) => (
+    <Cell key={column.key} row={row} column={column} isFirst={isFirst && at === 0} />
   ));
 }
 
