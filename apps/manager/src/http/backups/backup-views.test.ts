@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 
-import type { BackupRecord } from '@skep/model';
+import type { BackupPlan, BackupRecord } from '@skep/model';
 
-import { withPassphraseMark } from './backup-views.ts';
+import { inListOrder, withPassphraseMark } from './backup-views.ts';
 
 test.each([
   ['that the leader has not checked since the change', { rev: 1, passphraseId: 'old' }, 'new', true],
@@ -19,4 +19,15 @@ test.each([
 test('marks no backup without a schedule', () => {
   const record = { rev: 1, passphraseId: 'old' } as BackupRecord;
   expect(withPassphraseMark(record, undefined).hasOtherPassphrase).toBeUndefined();
+});
+
+test('lists the primary copy of a backup first, whatever the order of the records', () => {
+  const plan = { place: { type: 'folder', path: '/mnt/z' } } as BackupPlan;
+  const listed = [
+    { place: '/mnt/b', endedAtMs: 20 },
+    { place: '/mnt/z', endedAtMs: 10 },
+    { place: '/mnt/a', endedAtMs: 10 },
+    { place: '/mnt/b', endedAtMs: 10 },
+  ] as BackupRecord[];
+  expect(inListOrder(listed.toReversed(), plan, 30)).toEqual(listed);
 });

@@ -8,7 +8,14 @@ import type {
   BackupTiming,
   SavedHistory,
 } from '@skep/model';
-import { backupErrorOf, backupStateOf, nextBackupTime, stackExists } from '@skep/orchestrator';
+import {
+  backupErrorOf,
+  backupStateOf,
+  destinationsOf,
+  newestBackupsFirst,
+  nextBackupTime,
+  stackExists,
+} from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 type Frequency = BackupScheduleView['frequency'];
@@ -77,6 +84,20 @@ export function withPassphraseMark(
   const isUnchecked =
     plan !== undefined && record.rev !== undefined && record.passphraseId !== plan.passphraseId;
   return isUnchecked ? { ...record, hasOtherPassphrase: true } : record;
+}
+
+/** Sorts backups newest first, and the copies of one backup by destination, because each check reorders the records. */
+export function inListOrder(
+  records: readonly BackupRecord[],
+  plan: BackupPlan | undefined,
+  nowMs: number,
+): BackupRecord[] {
+  const [primary] = plan === undefined ? [] : destinationsOf(plan).keys();
+  const keyOf = ({ place }: BackupRecord) => (place === primary ? '' : place);
+  return newestBackupsFirst(
+    records.toSorted((a, b) => keyOf(a).localeCompare(keyOf(b), 'en')),
+    nowMs,
+  );
 }
 
 /** Released clients call a backup good unless it has an `error`, so a failed drill and an interruption set one. */

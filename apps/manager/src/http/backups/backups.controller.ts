@@ -4,7 +4,7 @@ import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane, UpdateContext } from '@skep/controlplane';
 import { withTimeout } from '@skep/io/timers';
 import { defined, type Clock } from '@skep/kernel';
-import { destinationsOf, newestBackupsFirst } from '@skep/orchestrator';
+import { destinationsOf } from '@skep/orchestrator';
 import { requireBackupPlan } from '@skep/orchestrator/control/backup';
 
 import { AuditLog } from '../../audit/audit-log.ts';
@@ -12,7 +12,7 @@ import { toUpdateContext } from '../../audit/writer.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { toJobView, toRecordView, withPassphraseMark } from './backup-views.ts';
+import { inListOrder, toJobView, toRecordView, withPassphraseMark } from './backup-views.ts';
 
 /** Shorter than the 30 seconds for which a follower waits for the leader. */
 export const RESPONSE_MS = 25_000;
@@ -30,7 +30,7 @@ export class BackupsController {
   @Handles('listBackups')
   list(@Input() { query: { stack } }: RequestOf<'listBackups'>): ResponseOf<'listBackups'> {
     return this.controlPlane.view((tx) => ({
-      items: newestBackupsFirst(tx.list('backup'), this.clock.nowMs())
+      items: inListOrder(tx.list('backup'), tx.list('backupPlan')[0], this.clock.nowMs())
         .filter(
           (record) =>
             stack === undefined || [record, ...(record.volumes ?? [])].some((each) => each.stack === stack),
