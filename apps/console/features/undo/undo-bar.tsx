@@ -94,7 +94,7 @@ function UndoToast({ offer }: { readonly offer: UndoOffer }) {
   return (
     <div
       className="pointer-events-auto mx-4 flex max-w-full flex-wrap items-center gap-3 rounded-md border border-control bg-raised px-3 py-2 shadow-float"
-      onPointerEnter={() => {
+      onPointerOver={() => {
         setHeld(true);
       }}
       onPointerLeave={() => {

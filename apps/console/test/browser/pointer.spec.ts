@@ -41,3 +41,23 @@ test('moving the pointer away before the release cancels the click', async ({ pa
   await page.mouse.up();
   await expect(button).not.toHaveAttribute('data-clicked');
 });
+
+test('rows keep their order under a pointer that a closing dialog left on the table', async ({
+  page,
+  manager,
+}) => {
+  await openLive(page, '/services');
+  const rows = page.locator('tr[data-row]');
+  const first = String(await rows.first().getAttribute('data-row'));
+  await page.keyboard.press('ControlOrMeta+k');
+  await page.getByRole('dialog').getByRole('option').nth(4).hover();
+  await page.keyboard.press('Escape');
+  await expect(page.getByRole('dialog')).toBeHidden();
+  await rows.first().hover();
+  const body = { name: 'aaa', task: { container: { image: 'nginx' } } };
+  await manager.admin.call('createService', { body: { ...body, mode: { type: 'replicated', replicas: 1 } } });
+  await expect(rows.last()).toContainText('aaa');
+  await expect(rows.first()).toHaveAttribute('data-row', first);
+  await page.getByRole('button', { name: 'Order changed: sort again' }).click();
+  await expect(rows.last()).not.toContainText('aaa');
+});

@@ -107,7 +107,8 @@ export function DataTable<T>(props: DataTableProps<T>) {
   return (
     <div
       className="relative"
-      onPointerEnter={() => {
+      // React reports no `pointerenter` when a dialog closes under the pointer.
+      onPointerOver={() => {
         setHovered(true);
       }}
       onPointerLeave={() => {
