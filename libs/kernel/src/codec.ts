@@ -1,16 +1,20 @@
-import { decode, encode } from 'cborg';
+import { decode } from 'cborg';
 
+import { CborWriter } from './cbor-writer.ts';
 import { SwarmError, errorMessage } from './errors.ts';
 
 /** Maximum nesting depth that {@link decodeCbor} accepts, as a guard against malicious frames. */
 const DEPTH_MAX = 64;
+
+let writer: CborWriter | undefined;
 
 /**
  * Encodes a JSON-like value (plus `Uint8Array`) as canonical CBOR (RFC 8949 section 4.2). Equal values have equal
  * encodings, so nodes can compare and hash the bytes. `undefined` properties are omitted.
  */
 export function encodeCbor(value: unknown): Uint8Array {
-  return encode(value, { ignoreUndefinedProperties: true });
+  writer ??= new CborWriter();
+  return writer.encode(value);
 }
 
 /**

@@ -12,8 +12,9 @@ export class ByteWriter {
   #buffer: Uint8Array;
   #length = 0;
 
-  constructor(capacityBytes = 256) {
-    this.#buffer = new Uint8Array(capacityBytes);
+  /** `initial` is a capacity in bytes, or a buffer with arbitrary contents. */
+  constructor(initial: number | Uint8Array = 256) {
+    this.#buffer = typeof initial === 'number' ? new Uint8Array(initial) : initial;
   }
 
   /** Resets the writer with a capacity of at least `sizeBytes`. Invalidates earlier results of {@link written}. */

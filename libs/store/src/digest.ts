@@ -46,9 +46,18 @@ export class StateDigest {
     }
   }
 
-  /** Hexadecimal digest of the state at its log index. */
-  value(state: StoreState): string {
-    for (const { kind, id, was } of this.#dirty.values()) {
+  /** The number of changed objects that {@link value} has yet to hash. */
+  get backlog(): number {
+    return this.#dirty.size;
+  }
+
+  /** Hashes up to `count` objects of the backlog, oldest first. */
+  advance(state: StoreState, count: number): void {
+    const rest = this.#dirty.size - count;
+    for (const [key, { kind, id, was }] of this.#dirty) {
+      if (this.#dirty.size <= rest) {
+        return;
+      }
       const current = state.get(kind, id);
       if (was !== undefined) {
         this.#add(kind, was, -1);
@@ -56,8 +65,13 @@ export class StateDigest {
       if (current !== undefined) {
         this.#add(kind, current, 1);
       }
+      this.#dirty.delete(key);
     }
-    this.#dirty = new Map();
+  }
+
+  /** Hexadecimal digest of the state at its log index. */
+  value(state: StoreState): string {
+    this.advance(state, Infinity);
     const { history } = state;
     const tail = sha256Hex(
       encodeCbor([

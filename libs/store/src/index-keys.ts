@@ -6,90 +6,178 @@ import {
   isTerminalState,
   liveSpecs,
   originServiceIdOf,
+  projectOfName,
+  retainedSpecs,
   routesOf,
   slotOrNodeOf,
   sidecarTargetOf,
+  startAfterOf,
+  volumeClaimsOf,
   type Attachment,
+  type Config,
   type Deployment,
   type Network,
   type NetworkAttachment,
+  type Route,
+  type Secret,
   type Service,
   type Task,
+  type TaskSpec,
 } from '@skep/model';
 
 import { isNamed, nameOf, type Kind, type ObjectOf } from './objects.ts';
 
-/** The non-unique indexes of each kind. Other kinds are few enough to scan. */
-export interface BucketsOf {
-  readonly deployment: 'target';
-  readonly task: 'service' | 'node' | 'slot' | 'oneOff';
-  readonly service: 'hostPort' | 'domain' | 'stoppedStack' | 'sidecarTarget';
-}
-
-export type BucketName = BucketsOf[keyof BucketsOf];
-
-export interface BucketKey {
-  readonly bucket: BucketName;
-  readonly key: string;
-}
-
 export const slotKey = (serviceId: string, slot: number): string => `${serviceId}/${String(slot)}`;
 export const targetKey = (kind: Deployment['kind'], name: string): string => `${kind}/${name.toLowerCase()}`;
 
-/** Returns an object's secondary index keys. */
-export function bucketKeysOf(kind: Kind, object: ObjectOf[Kind]): readonly BucketKey[] {
-  if (kind === 'service') {
-    return serviceBucketKeys(object as Service);
-  }
-  if (kind === 'deployment') {
-    const deployment = object as Deployment;
-    return [{ bucket: 'target', key: targetKey(deployment.kind, deployment.name) }];
-  }
-  if (kind !== 'task') {
-    return [];
-  }
-  const task = object as Task;
-  const keys: BucketKey[] = [
-    { bucket: 'service', key: task.serviceId },
-    { bucket: 'node', key: task.nodeId ?? '' },
-    { bucket: 'slot', key: slotKey(task.serviceId, task.slot) },
-  ];
-  return isClientRun(task) ? [...keys, { bucket: 'oneOff', key: originServiceIdOf(task) }] : keys;
+/** The keys of an object in one index. A partial index has the empty key for the objects that it selects. */
+export type Keys = string | readonly string[] | undefined;
+
+const when = (isSelected: boolean): Keys => (isSelected ? '' : undefined);
+
+/** Leaves out a service that is pending deletion. */
+const ifLive =
+  (keysOf: (service: Service) => Keys) =>
+  (service: Service): Keys =>
+    service.pendingDelete === true ? undefined : keysOf(service);
+
+const stackOf = ({ spec }: Service | Network | Secret | Config): Keys => spec.labels?.[STACK_LABEL];
+
+/** The prefix of a name, whether or not that project exists. */
+const prefixOf = (name: string): string => projectOfName(name, () => true);
+
+const liveRoutesOf = (service: Service): Route[] => [
+  ...liveSpecs(service).flatMap(routesOf),
+  ...(service.handover?.outgoing ?? []),
+];
+
+function payloadIdsOf({ container: { secrets, configs } }: TaskSpec): string[] | undefined {
+  return secrets === undefined && configs === undefined
+    ? undefined
+    : [
+        ...(secrets ?? []).map(({ secretId }) => secretId),
+        ...(configs ?? []).map(({ configId }) => configId),
+      ];
 }
 
-/** A deploy looks these up for each service of a stack. A service that is pending deletion has none. */
-function serviceBucketKeys(service: Service): readonly BucketKey[] {
-  const { spec, stopped, pendingDelete, handover } = service;
-  if (pendingDelete === true) {
-    return [];
-  }
-  const keys = [...liveSpecs(service).flatMap(routesOf), ...(handover?.outgoing ?? [])]
-    .flatMap(claimedDomainsOf)
-    .map(({ host }): BucketKey => ({ bucket: 'domain', key: host }));
-  const ports = liveSpecs(service).flatMap(({ endpoint }) => endpoint?.ports ?? []);
-  for (const { publishMode, protocol, publishedPort } of ports) {
-    if (publishMode === 'host' && publishedPort !== undefined) {
-      keys.push({ bucket: 'hostPort', key: portClaim(protocol, publishedPort) });
-    }
-  }
-  const stack = spec.labels?.[STACK_LABEL];
-  if (stopped !== undefined && stack !== undefined) {
-    keys.push({ bucket: 'stoppedStack', key: stack });
-  }
-  const target = sidecarTargetOf(spec.task);
-  if (target !== undefined) {
-    keys.push({ bucket: 'sidecarTarget', key: target });
-  }
-  return keys;
+function hostPortsOf(service: Service): string[] {
+  return liveSpecs(service)
+    .flatMap(({ endpoint }) => endpoint?.ports ?? [])
+    .flatMap(({ publishMode, protocol, publishedPort }) =>
+      publishMode === 'host' && publishedPort !== undefined ? portClaim(protocol, publishedPort) : [],
+    );
 }
+
+function firstSlotVolumesOf(service: Service): string[] {
+  return liveSpecs(service)
+    .flatMap(({ name, labels, mode, task }) =>
+      volumeClaimsOf({
+        serviceId: service.id,
+        serviceName: name,
+        serviceLabels: labels,
+        mounts: task.container.mounts,
+        slot: mode.type.startsWith('global') ? 0 : 1,
+      }),
+    )
+    .map(({ name }) => name);
+}
+
+const PAYLOAD_INDEXES = {
+  stack: stackOf,
+  pendingDelete: ({ pendingDelete }: Secret | Config): Keys => when(pendingDelete === true),
+};
+
+/** The non-unique indexes of each kind. They are derived from the objects, and are never stored. */
+const INDEXES = {
+  task: {
+    service: ({ serviceId }): Keys => serviceId,
+    node: ({ nodeId = '' }): Keys => nodeId,
+    slot: ({ serviceId, slot }): Keys => slotKey(serviceId, slot),
+    oneOff: (task): Keys => (isClientRun(task) ? originServiceIdOf(task) : undefined),
+    /** The IDs of its secrets and configs. */
+    payload: ({ spec }): Keys => payloadIdsOf(spec),
+  },
+  service: {
+    /** Unlike `byName`, it also finds the services that are pending deletion. */
+    name: ({ spec }): Keys => spec.name,
+    stack: stackOf,
+    projectPrefix: ({ spec }): Keys => prefixOf(spec.name),
+    /** The IDs of the networks, secrets and configs of all retained specs. */
+    reference: (service): Keys =>
+      retainedSpecs(service).flatMap(({ task }) => [
+        ...(task.networks ?? []).map(({ target }) => target),
+        ...(payloadIdsOf(task) ?? []),
+      ]),
+    /** The lower-case names of the services that it starts after, or whose sidecar it is. */
+    dependency: ({ spec }): Keys =>
+      [...startAfterOf(spec.labels).map(({ service }) => service), sidecarTargetOf(spec.task) ?? []]
+        .flat()
+        .map((name) => name.toLowerCase()),
+    hostPort: ifLive(hostPortsOf),
+    domain: ifLive((service) =>
+      liveRoutesOf(service)
+        .flatMap(claimedDomainsOf)
+        .map(({ host }) => host),
+    ),
+    hasRoutes: ifLive((service) => when(liveRoutesOf(service).length > 0)),
+    hasHandover: ifLive(({ handover }) => when(handover !== undefined)),
+    stoppedStack: ifLive((service) => (service.stopped === undefined ? undefined : stackOf(service))),
+    sidecarTarget: ifLive(({ spec }) => sidecarTargetOf(spec.task)),
+    /** The volumes that its first slot mounts under the current or the last good spec. */
+    volume: ifLive(firstSlotVolumesOf),
+  },
+  network: {
+    stack: stackOf,
+    pendingDelete: ({ pendingDelete }): Keys => when(pendingDelete === true),
+    unallocated: ({ ipam }): Keys => when(ipam === undefined),
+  },
+  secret: PAYLOAD_INDEXES,
+  config: PAYLOAD_INDEXES,
+  stack: {
+    projectPrefix: ({ name }): Keys => prefixOf(name),
+    /** The IDs of the networks, secrets and configs of its good revisions. */
+    reference: ({ releases }): Keys => releases?.good.flatMap(({ objectIds }) => objectIds),
+  },
+  node: {
+    /** Includes a node that is being promoted or demoted. */
+    manager: ({ spec, manager }): Keys => when(spec.role === 'manager' || manager !== undefined),
+  },
+  volume: {
+    name: ({ name }): Keys => name,
+    node: ({ nodeId }): Keys => nodeId,
+    /** The names of the services that are bound to it. */
+    user: ({ users }): Keys => users?.map(({ service }) => service),
+  },
+  attachment: {
+    node: ({ nodeId }): Keys => nodeId,
+    network: ({ networks }): Keys => networks.map(({ networkId }) => networkId),
+  },
+  deployment: { target: ({ kind, name }): Keys => targetKey(kind, name) },
+} satisfies { readonly [K in Kind]?: Readonly<Record<string, (object: ObjectOf[K]) => Keys>> };
+
+export type IndexedKind = keyof typeof INDEXES;
+export type IndexOf<K extends IndexedKind> = keyof (typeof INDEXES)[K] & string;
+
+const INDEX_LISTS = new Map(
+  Object.entries(INDEXES).map(([kind, indexes]) => [kind, Object.entries(indexes)]),
+);
+
+type IndexList = readonly (readonly [name: string, keysOf: (object: ObjectOf[Kind]) => Keys])[];
+
+export const indexesOf = (kind: Kind): IndexList => (INDEX_LISTS.get(kind) ?? []) as IndexList;
 
 /** Whether two versions of an object are known to have the same index keys. This is the fast path for most updates. */
-export function hasSameBuckets(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind]): boolean {
+export function hasSameKeys(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind]): boolean {
   if (kind !== 'task') {
-    return kind !== 'service';
+    return !INDEX_LISTS.has(kind);
   }
   const [taskA, taskB] = [a as Task, b as Task];
-  return taskA.nodeId === taskB.nodeId && taskA.serviceId === taskB.serviceId && taskA.slot === taskB.slot;
+  return (
+    taskA.nodeId === taskB.nodeId &&
+    taskA.serviceId === taskB.serviceId &&
+    taskA.slot === taskB.slot &&
+    taskA.spec === taskB.spec
+  );
 }
 
 // A claim is a unique index key of the form `<type>/<...>`. Only one object in the cluster may hold it.

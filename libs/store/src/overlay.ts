@@ -10,11 +10,12 @@ import {
 import { claimConflict } from './claim-conflict.ts';
 import type { RetimeAction } from './entry.ts';
 import { deepFreeze } from './freeze.ts';
-import { bucketKeysOf, claimsOf, hasSameClaims, networkOfClaim, type BucketsOf } from './index-keys.ts';
+import { claimsOf, hasSameClaims, networkOfClaim, type IndexOf, type IndexedKind } from './index-keys.ts';
+import { Indexes } from './indexes.ts';
 import { KINDS, KIND_TITLES, nameOf, type Kind, type ObjectOf } from './objects.ts';
 import { projectOf, withProject } from './ownership.ts';
 import { ReadQueries } from './read-view.ts';
-import { newBucketTable, type AnyObject, type StoreState } from './state.ts';
+import type { AnyObject, StoreState } from './state.ts';
 import type { NewObject, Owner, PatchFields, PatchOptions, Scalar, WriteTx } from './tx.ts';
 
 /** An overlay's pending change to one object. */
@@ -47,7 +48,7 @@ export class Overlay extends ReadQueries implements WriteTx {
   #state: StoreState;
   readonly #changes = new Map<string, PendingChange>();
   readonly #changesByKind = new Map<Kind, Map<string, PendingChange>>(KINDS.map((kind) => [kind, new Map()]));
-  readonly #buckets = newBucketTable();
+  readonly #indexes = new Indexes();
   readonly #claims = new Map<string, Owner | undefined>();
   readonly #addressCounts = new Map<string, number>();
 
@@ -207,23 +208,27 @@ export class Overlay extends ReadQueries implements WriteTx {
     return change;
   }
 
-  protected objectsIn<K extends keyof BucketsOf>(kind: K, bucket: BucketsOf[K], key: string): ObjectOf[K][] {
+  protected scan<K extends IndexedKind>(
+    kind: K,
+    index: IndexOf<K>,
+    key: string,
+    visit: (object: ObjectOf[K]) => boolean,
+  ): boolean {
     const table = this.#state.tables[kind];
     const changed = this.#changesByKind.get(kind);
-    const objects: ObjectOf[K][] = [];
-    for (const id of this.#state.buckets[bucket].get(key)) {
+    for (const id of this.#state.indexes.get(kind, index, key)) {
       const object = changed?.has(id) === true ? undefined : table.get(id);
-      if (object !== undefined) {
-        objects.push(object);
+      if (object !== undefined && visit(object)) {
+        return true;
       }
     }
-    for (const id of this.#buckets[bucket].get(key)) {
+    for (const id of this.#indexes.get(kind, index, key)) {
       const object = changed?.get(id)?.next;
-      if (object !== undefined) {
-        objects.push(object as ObjectOf[K]);
+      if (object !== undefined && visit(object as ObjectOf[K])) {
+        return true;
       }
     }
-    return objects;
+    return false;
   }
 
   protected ownerOf(claim: string): Owner | undefined {
@@ -246,9 +251,7 @@ export class Overlay extends ReadQueries implements WriteTx {
       change = { kind, id, base, next: base };
       this.#changes.set(key, change);
       this.#changesByKind.get(kind)?.set(id, change);
-      if (base !== undefined) {
-        bucketKeysOf(kind, base).forEach((entry) => this.#buckets[entry.bucket].add(entry.key, id));
-      }
+      this.#indexes.move(kind, undefined, base);
     }
     return change;
   }
@@ -273,12 +276,7 @@ export class Overlay extends ReadQueries implements WriteTx {
   }
 
   #moveIndexes(kind: Kind, current: AnyObject | undefined, next: AnyObject | undefined): void {
-    if (current !== undefined) {
-      bucketKeysOf(kind, current).forEach(({ bucket, key }) => this.#buckets[bucket].delete(key, current.id));
-    }
-    if (next !== undefined) {
-      bucketKeysOf(kind, next).forEach(({ bucket, key }) => this.#buckets[bucket].add(key, next.id));
-    }
+    this.#indexes.move(kind, current, next);
     if (current !== undefined && next !== undefined && hasSameClaims(kind, current, next)) {
       return;
     }

@@ -12,7 +12,7 @@ import {
   type Volume,
 } from '@skep/model';
 
-import type { Kind, ObjectOf } from './objects.ts';
+import { nameOf, type Kind, type ObjectOf } from './objects.ts';
 import type { ReadTx } from './tx.ts';
 
 type Lookup = Pick<ReadTx, 'get'>;
@@ -20,6 +20,20 @@ type Lookup = Pick<ReadTx, 'get'>;
 /** Returns the project that owns the name of a stack, service, network, secret, config, volume or image. */
 export function projectOf(tx: Lookup, name: string): string {
   return projectOfName(name, (project) => tx.get('project', project) !== undefined);
+}
+
+/** Returns the services or stacks of a project. */
+export function ownedByProject<K extends 'service' | 'stack'>(
+  tx: ReadTx,
+  kind: K,
+  project: string,
+): ObjectOf[K][] {
+  // The default project also owns the names whose prefix is not a project.
+  const candidates =
+    project === DEFAULT_PROJECT
+      ? tx.list(kind)
+      : (tx.find<'service' | 'stack'>(kind, 'projectPrefix', project) as ObjectOf[K][]);
+  return candidates.filter((object) => projectOf(tx, nameOf(object)) === project);
 }
 
 /** Whether the cluster has ever had a project other than the default project. */

@@ -9,6 +9,7 @@ import {
   type Task,
 } from '@skep/model';
 
+import type { IndexOf, IndexedKind } from './index-keys.ts';
 import type { Kind, NamedKind, ObjectOf } from './objects.ts';
 import { hasProjects, ownershipOf, projectOf, type Ownership } from './ownership.ts';
 import { hasRedaction, redact, type Sight } from './redaction.ts';
@@ -94,6 +95,10 @@ class ProjectView implements ReadTx, Sight {
     return this.#some(kind, this.complete.list(kind));
   }
 
+  find<K extends IndexedKind>(kind: K, index: IndexOf<K>, key?: string): ObjectOf[K][] {
+    return this.#some(kind, this.complete.find(kind, index, key));
+  }
+
   count(kind: Kind): number {
     return kind === 'project' ? this.complete.count(kind) : this.list(kind).length;
   }
@@ -116,6 +121,10 @@ class ProjectView implements ReadTx, Sight {
 
   tasksByService(serviceId: string): Task[] {
     return this.#ofOneService(serviceId, this.complete.tasksByService(serviceId));
+  }
+
+  hasTask(serviceId: string, matches: (task: Task) => boolean = () => true): boolean {
+    return this.complete.hasTask(serviceId, (task) => this.#isVisible('task', task) && matches(task));
   }
 
   oneOffTasksOf(serviceId: string): Task[] {

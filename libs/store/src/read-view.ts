@@ -1,3 +1,4 @@
+import { assert } from '@skep/kernel';
 import type { Cluster, Deployment, Service, Task } from '@skep/model';
 
 import {
@@ -9,7 +10,8 @@ import {
   slotKey,
   targetKey,
   vniClaim,
-  type BucketsOf,
+  type IndexOf,
+  type IndexedKind,
 } from './index-keys.ts';
 import type { Kind, NamedKind, ObjectOf } from './objects.ts';
 import type { StoreState } from './state.ts';
@@ -22,12 +24,27 @@ export abstract class ReadQueries implements ReadTx {
   abstract list<K extends Kind>(kind: K): ObjectOf[K][];
   abstract count(kind: Kind): number;
   abstract countAddresses(networkId: string): number;
-  protected abstract objectsIn<K extends keyof BucketsOf>(
+  /** Visits the objects under a key of an index until `visit` returns true. Returns whether it did. */
+  protected abstract scan<K extends IndexedKind>(
     kind: K,
-    bucket: BucketsOf[K],
+    index: IndexOf<K>,
     key: string,
-  ): ObjectOf[K][];
+    visit: (object: ObjectOf[K]) => boolean,
+  ): boolean;
   protected abstract ownerOf(claim: string): Owner | undefined;
+
+  find<K extends IndexedKind>(kind: K, index: IndexOf<K>, key = ''): ObjectOf[K][] {
+    const objects: ObjectOf[K][] = [];
+    this.scan(kind, index, key, (object) => {
+      objects.push(object);
+      return false;
+    });
+    return objects;
+  }
+
+  hasTask(serviceId: string, matches: (task: Task) => boolean = () => true): boolean {
+    return this.scan('task', 'service', serviceId, matches);
+  }
 
   byName<K extends NamedKind>(kind: K, name: string): ObjectOf[K] | undefined {
     const owner = this.ownerOf(nameClaim(kind, name));
@@ -57,39 +74,39 @@ export abstract class ReadQueries implements ReadTx {
   }
 
   tasksByService(serviceId: string): Task[] {
-    return this.objectsIn('task', 'service', serviceId);
+    return this.find('task', 'service', serviceId);
   }
 
   tasksByNode(nodeId: string): Task[] {
-    return this.objectsIn('task', 'node', nodeId);
+    return this.find('task', 'node', nodeId);
   }
 
   tasksBySlot(serviceId: string, slot: number): Task[] {
-    return this.objectsIn('task', 'slot', slotKey(serviceId, slot));
+    return this.find('task', 'slot', slotKey(serviceId, slot));
   }
 
   oneOffTasksOf(serviceId: string): Task[] {
-    return this.objectsIn('task', 'oneOff', serviceId);
+    return this.find('task', 'oneOff', serviceId);
   }
 
   servicesByHostPort(protocol: string, port: number): Service[] {
-    return this.objectsIn('service', 'hostPort', portClaim(protocol, port));
+    return this.find('service', 'hostPort', portClaim(protocol, port));
   }
 
   sidecarsOf(serviceName: string): Service[] {
-    return this.objectsIn('service', 'sidecarTarget', serviceName);
+    return this.find('service', 'sidecarTarget', serviceName);
   }
 
   servicesByDomain(host: string): Service[] {
-    return this.objectsIn('service', 'domain', host);
+    return this.find('service', 'domain', host);
   }
 
   stoppedServices(stack: string): Service[] {
-    return this.objectsIn('service', 'stoppedStack', stack);
+    return this.find('service', 'stoppedStack', stack);
   }
 
   deploymentsByTarget(kind: Deployment['kind'], name: string): Deployment[] {
-    return this.objectsIn('deployment', 'target', targetKey(kind, name));
+    return this.find('deployment', 'target', targetKey(kind, name));
   }
 
   ingressNetwork(): ObjectOf['network'] | undefined {
@@ -118,6 +135,12 @@ export abstract class ReadQueries implements ReadTx {
   ownerOfVni(vni: number): Owner | undefined {
     return this.ownerOf(vniClaim(vni));
   }
+}
+
+/** Returns a view that stays valid while later entries are applied. It costs a shallow copy of all tables and indexes. */
+export function detachedView(tx: ReadTx): ReadTx {
+  assert(tx instanceof StateView, 'only the complete view of a store can be detached');
+  return tx.detached();
 }
 
 /** A read-only view of the applied state. Valid until the next entry is applied. */
@@ -149,6 +172,10 @@ export class StateView extends ReadQueries {
     return this.#state.addressCounts.get(networkId) ?? 0;
   }
 
+  detached(): StateView {
+    return new StateView(this.#state.copyObjects());
+  }
+
   override tasksByService(serviceId: string): Task[] {
     const cached = this.#state.cachedTasks.get(serviceId);
     if (cached !== undefined) {
@@ -161,16 +188,20 @@ export class StateView extends ReadQueries {
     return tasks;
   }
 
-  protected objectsIn<K extends keyof BucketsOf>(kind: K, bucket: BucketsOf[K], key: string): ObjectOf[K][] {
+  protected scan<K extends IndexedKind>(
+    kind: K,
+    index: IndexOf<K>,
+    key: string,
+    visit: (object: ObjectOf[K]) => boolean,
+  ): boolean {
     const table = this.#state.tables[kind];
-    const objects: ObjectOf[K][] = [];
-    for (const id of this.#state.buckets[bucket].get(key)) {
+    for (const id of this.#state.indexes.get(kind, index, key)) {
       const object = table.get(id);
-      if (object !== undefined) {
-        objects.push(object);
+      if (object !== undefined && visit(object)) {
+        return true;
       }
     }
-    return objects;
+    return false;
   }
 
   protected ownerOf(claim: string): Owner | undefined {

@@ -25,14 +25,12 @@ function referencesOfSpec(spec: ServiceSpec, kind: ReferencedKind): readonly str
 }
 
 export function servicesReferencing(tx: ReadTx, kind: ReferencedKind, id: string): Service[] {
-  return tx.list('service').filter((service) => referencesOf(service, kind).includes(id));
+  return tx.find('service', 'reference', id).filter((service) => referencesOf(service, kind).includes(id));
 }
 
 /** Returns the standalone containers on a network. */
 export function attachmentsOn(tx: ReadTx, networkId: string): Attachment[] {
-  return tx
-    .list('attachment')
-    .filter(({ networks }) => networks.some((attached) => attached.networkId === networkId));
+  return tx.find('attachment', 'network', networkId);
 }
 
 const REFERENCED_KINDS: readonly ReferencedKind[] = ['network', 'secret', 'config'];
@@ -62,7 +60,7 @@ function assertUnused(tx: ReadTx, kind: Kind, id: string): void {
   }
   const containers = {
     network: () => attachmentsOn(tx, id),
-    node: () => tx.list('attachment').filter(({ nodeId }) => nodeId === id),
+    node: () => tx.find('attachment', 'node', id),
   };
   const [container] = kind === 'network' || kind === 'node' ? containers[kind]() : [];
   if (container !== undefined) {

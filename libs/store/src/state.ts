@@ -2,79 +2,12 @@ import { isDeepEqual } from '@skep/kernel';
 import type { AuditHead, Task } from '@skep/model';
 
 import { HistoryLog } from './history-log.ts';
-import {
-  bucketKeysOf,
-  claimsOf,
-  hasSameBuckets,
-  hasSameClaims,
-  networkOfClaim,
-  type BucketName,
-} from './index-keys.ts';
+import { claimsOf, hasSameClaims, networkOfClaim } from './index-keys.ts';
+import { Indexes } from './indexes.ts';
 import { KINDS, type Kind, type ObjectOf } from './objects.ts';
 import type { Owner } from './tx.ts';
 
 export type AnyObject = ObjectOf[Kind];
-
-/** A single member is stored as a plain string, because most slots have one or two tasks and a Set costs 200 bytes. */
-type Members = string | Set<string>;
-
-/** A non-unique index from key to object IDs. */
-export class Buckets {
-  readonly #members = new Map<string, Members>();
-
-  add(key: string, id: string): void {
-    const members = this.#members.get(key);
-    if (members === undefined) {
-      this.#members.set(key, id);
-    } else if (typeof members === 'string') {
-      this.#members.set(key, new Set([members, id]));
-    } else {
-      members.add(id);
-    }
-  }
-
-  delete(key: string, id: string): void {
-    const members = this.#members.get(key);
-    if (members === id) {
-      this.#members.delete(key);
-    } else if (members instanceof Set) {
-      members.delete(id);
-      if (members.size === 0) {
-        this.#members.delete(key);
-      }
-    }
-  }
-
-  copyTo(target: Buckets): void {
-    this.#members.forEach((members, key) =>
-      target.#members.set(key, typeof members === 'string' ? members : new Set(members)),
-    );
-  }
-
-  get(key: string): Iterable<string> {
-    const members = this.#members.get(key);
-    if (members === undefined) {
-      return [];
-    }
-    return typeof members === 'string' ? [members] : members;
-  }
-}
-
-export type BucketTable = Readonly<Record<BucketName, Buckets>>;
-
-export function newBucketTable(): BucketTable {
-  return {
-    service: new Buckets(),
-    node: new Buckets(),
-    slot: new Buckets(),
-    oneOff: new Buckets(),
-    target: new Buckets(),
-    hostPort: new Buckets(),
-    domain: new Buckets(),
-    stoppedStack: new Buckets(),
-    sidecarTarget: new Buckets(),
-  };
-}
 
 export type ObjectTables = { readonly [K in Kind]: Map<string, ObjectOf[K]> };
 
@@ -96,7 +29,7 @@ export const RECENT_ENTRIES_MAX = 4096;
 export class StoreState {
   logIndex = 0;
   readonly tables: ObjectTables = newObjectTables();
-  readonly buckets: BucketTable = newBucketTable();
+  readonly indexes = new Indexes();
   /** The tasks of each service that has been read since they last changed. Lists read them for every service. */
   readonly cachedTasks = new Map<string, readonly Task[]>();
   readonly claims = new Map<string, Owner>();
@@ -116,9 +49,7 @@ export class StoreState {
       source.forEach((value, key) => target.set(key, value));
     copy.logIndex = this.logIndex;
     KINDS.forEach((kind) => fill<AnyObject>(copy.tables[kind], this.tables[kind]));
-    (Object.keys(this.buckets) as BucketName[]).forEach((name) =>
-      this.buckets[name].copyTo(copy.buckets[name]),
-    );
+    this.indexes.copyTo(copy.indexes);
     fill(copy.claims, this.claims);
     fill(copy.addressCounts, this.addressCounts);
     return copy;
@@ -132,19 +63,12 @@ export class StoreState {
       this.cachedTasks.delete((previous as Task | undefined)?.serviceId ?? '');
       this.cachedTasks.delete((next as Task | undefined)?.serviceId ?? '');
     }
-    if (previous !== undefined && next !== undefined && hasSameBuckets(kind, previous, next)) {
-      table.set(id, next);
-      return;
-    }
-    if (previous !== undefined) {
-      bucketKeysOf(kind, previous).forEach(({ bucket, key }) => this.buckets[bucket].delete(key, id));
-    }
+    this.indexes.move(kind, previous, next);
     if (next === undefined) {
       table.delete(id);
-      return;
+    } else {
+      table.set(id, next);
     }
-    bucketKeysOf(kind, next).forEach(({ bucket, key }) => this.buckets[bucket].add(key, id));
-    table.set(id, next);
   }
 
   /** Releases the claims of an object's old version. Call it for an entire entry before {@link acquireClaims}. */

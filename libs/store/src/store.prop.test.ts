@@ -81,6 +81,9 @@ function assertServiceIndexesMatch(tx: ReadTx): void {
       tx.servicesByDomain(`d${String(key)}.test`),
       tx.stoppedServices(String(key)),
     ];
+    expect(ids(tx.find('service', 'stack', String(key)))).toEqual(
+      ids(tx.list('service').filter(({ spec }) => spec.labels?.[STACK_LABEL] === String(key))),
+    );
     expect(found.map(ids)).toEqual([services, services, key % 2 === 0 ? services : []].map(ids));
   }
 }

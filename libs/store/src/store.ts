@@ -12,6 +12,9 @@ import { StoreState } from './state.ts';
 import type { ReadTx, WriteTx } from './tx.ts';
 import { WatchRing, type Subscription, type WatchOptions } from './watch.ts';
 
+/** This many objects take a few milliseconds to hash. */
+const DIGEST_BACKLOG_MAX = 100;
+
 /**
  * The replicated state machine of one manager. It is synchronous and deterministic: stores that applied the same
  * entries at the same indexes have the same {@link digest}, even across snapshots.
@@ -119,6 +122,14 @@ export class Store {
   /** Returns a digest for comparing managers. Its cost is proportional to the changes since the last call. */
   digest(): string {
     return this.#digest.value(this.#state);
+  }
+
+  /** Does one of `steps` equal parts of the work of the next {@link digest}, unless little is left. */
+  prepareDigest(steps: number): void {
+    const excess = this.#digest.backlog - DIGEST_BACKLOG_MAX;
+    if (excess > 0) {
+      this.#digest.advance(this.#state, Math.ceil(excess / steps));
+    }
   }
 
   /** Computes a full digest of each table, to find which one differs when {@link digest} does. */

@@ -1,5 +1,6 @@
 import type { Cluster, Deployment, HistoryRecord, Service, Task, TaskStatus } from '@skep/model';
 
+import type { IndexOf, IndexedKind } from './index-keys.ts';
 import type { Kind, NamedKind, ObjectOf } from './objects.ts';
 import type { TimeChange } from './retime.ts';
 
@@ -19,6 +20,8 @@ export interface ReadTx {
   get<K extends Kind>(kind: K, id: string): ObjectOf[K] | undefined;
   list<K extends Kind>(kind: K): ObjectOf[K][];
   count(kind: Kind): number;
+  /** Returns the objects under a key of an index; see `index-keys.ts`. A partial index, such as `manager`, has no key. */
+  find<K extends IndexedKind>(kind: K, index: IndexOf<K>, key?: string): ObjectOf[K][];
   /** Case-insensitive lookup by name. An object that is pending deletion has released its name. */
   byName<K extends NamedKind>(kind: K, name: string): ObjectOf[K] | undefined;
   /** Returns up to `limit` objects whose ID starts with `prefix`, for Docker's short IDs. */
@@ -28,6 +31,8 @@ export interface ReadTx {
   /** Returns the routing mesh's network, or undefined if an administrator removed it. */
   ingressNetwork(): ObjectOf['network'] | undefined;
   tasksByService(serviceId: string): Task[];
+  /** Whether a service has a task that matches. It stops reading at the first one. */
+  hasTask(serviceId: string, matches?: (task: Task) => boolean): boolean;
   /** Returns the tasks assigned to a node. An empty ID returns the unassigned tasks, including terminated ones. */
   tasksByNode(nodeId: string): Task[];
   tasksBySlot(serviceId: string, slot: number): Task[];
