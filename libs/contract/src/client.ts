@@ -11,11 +11,13 @@ import {
   type QueryOf,
   type ResponseOf,
 } from './endpoints.ts';
+import { outlineOf, type Outline } from './outline.ts';
 import { checkMessage } from './parse-message.ts';
 import type { WithBothNames, WithReleasedNames } from './released-types.ts';
 import type { Endpoint, Method } from './schemas/endpoint.ts';
 import { fromProblem } from './schemas/problem.ts';
-import { withBothNames, withReleasedNames, withStandardNames } from './schemas/renamed-fields.ts';
+import { rename, withReleasedNames } from './schemas/renamed-fields.ts';
+import { MISMATCH, readShape } from './shape.ts';
 
 /** Request header with the version of the client. A client that sends it accepts permission names that it does not know. */
 export const CLIENT_VERSION_HEADER = 'x-skep-client-version';
@@ -92,23 +94,23 @@ interface AnyInput {
 
 /** Creates a client that sends `headers`, such as `authorization`, with every request. */
 export function createClient(transport: Transport, headers: Readonly<Record<string, string>> = {}): Client {
-  async function send(endpoint: Endpoint, request: AnyInput): Promise<unknown> {
+  async function send(operation: Operation, request: AnyInput): Promise<unknown> {
+    const endpoint = outlineOf(operation);
     let response = await transport(toHttpRequest(endpoint, request, headers));
     if (hasUnknownKey(response)) {
       // A manager before 0.3.0 knows only the released names. It has rejected the request, so a retry is safe.
-      const body = withReleasedNames(endpoint.body, request.body);
+      const body = withReleasedNames(ENDPOINTS[operation].body, request.body);
       if (!isDeepEqual(body, request.body)) {
         response = await transport(toHttpRequest(endpoint, { ...request, body }, headers));
       }
     }
-    return withBothNames(endpoint.response, fromHttpResponse(endpoint, response));
+    return rename(endpoint.renamedInResponse, fromHttpResponse(operation, endpoint, response), 'both');
   }
   return {
     async call<O extends Operation>(operation: O, ...[input]: CallArguments<O>): Promise<CallResult<O>> {
-      const endpoint: Endpoint = ENDPOINTS[operation];
       const request: AnyInput = input ?? {};
       const body = await followPages(operation, request.query ?? {}, (paging) =>
-        send(endpoint, { ...request, query: { ...request.query, ...paging } }),
+        send(operation, { ...request, query: { ...request.query, ...paging } }),
       );
       return body as CallResult<O>;
     },
@@ -124,7 +126,7 @@ function hasUnknownKey({ status, body }: HttpResponse): boolean {
 
 /** Builds the HTTP request for an operation. */
 export function toHttpRequest(
-  endpoint: Endpoint,
+  endpoint: Pick<Endpoint, 'method' | 'path'>,
   input: AnyInput,
   headers: Readonly<Record<string, string>> = {},
 ): HttpRequest {
@@ -170,21 +172,23 @@ function toQueryString(query: Readonly<Record<string, unknown>>): string {
   return text === '' ? '' : `?${text}`;
 }
 
-function fromHttpResponse(endpoint: Endpoint, response: HttpResponse): unknown {
+function fromHttpResponse(operation: Operation, endpoint: Outline, response: HttpResponse): unknown {
   if (response.status < 200 || response.status > 299) {
     throw fromProblem(response.status, tryParseJson(response.body));
   }
   if (endpoint.status === 204) {
     return undefined;
   }
-  const body = withStandardNames(endpoint.response, tryParseJson(response.body));
+  const body = rename(endpoint.renamedInResponse, tryParseJson(response.body), 'standard');
   const excerpt = excerptOf(body);
-  const parsed = endpoint.response.safeParse(excerpt);
-  if (!parsed.success) {
-    checkMessage(endpoint.response, excerpt, 'response from the manager');
-    return body;
+  const known = readShape(endpoint.response, excerpt);
+  if (known !== MISMATCH) {
+    return excerpt === body ? known : body;
   }
-  return excerpt === body ? parsed.data : body;
+  // Only the schema can distinguish a response of a newer manager from an invalid one.
+  const { response: schema }: Endpoint = ENDPOINTS[operation];
+  checkMessage(schema, excerpt, 'response from the manager');
+  return body;
 }
 
 /**

@@ -5,7 +5,7 @@ export type { UsageMetric } from './checks/usage.ts';
 export { domainStates } from './domains/domain-states.ts';
 export { floatingIpStateOf } from './domains/floating-ip-state.ts';
 export { proxyReasons, proxyStateOf, type ProxyState } from './domains/proxy-states.ts';
-export { evaluate, withFindings, type HealthReport, type ReportedFinding } from './report.ts';
+export { evaluateInSteps, withFindings, type HealthReport, type ReportedFinding } from './report.ts';
 export { parseKey } from './finding.ts';
 export { silenceOf } from './silences.ts';
 export { CLUSTER, serviceSubject } from './subjects.ts';

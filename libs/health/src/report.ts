@@ -1,4 +1,4 @@
-import { errorMessage } from '@skep/kernel';
+import { errorMessage, type Steps } from '@skep/kernel';
 import { FindingSeverity, SubjectKind, type Silence } from '@skep/model';
 
 import type { Check, CheckResult, ClusterState } from './check.ts';
@@ -34,16 +34,20 @@ export interface HealthReport {
   readonly rev: number;
 }
 
-/** Runs the checks. The previous report supplies the start times that the store does not have. */
-export function evaluate(
+/** Runs the checks, one per step. The previous report supplies the start times that the store does not have. */
+export function* evaluateInSteps(
   checks: Readonly<Record<string, Check>>,
   state: ClusterState,
   previous?: HealthReport,
-): HealthReport {
+): Steps<HealthReport> {
   const { tx, nowMs } = state;
   const earlier = previous === undefined ? [] : [...previous.findings, ...previous.pending];
   const startTimes = new Map(earlier.map(({ key, sinceMs }) => [key, sinceMs]));
-  const results = Object.entries(checks).map(([name, check]) => ({ name, ...run(name, check, state) }));
+  const results: (CheckResult & { readonly name: string })[] = [];
+  for (const [name, check] of Object.entries(checks)) {
+    results.push({ name, ...run(name, check, state) });
+    yield;
+  }
   const all = results.flatMap(({ name, findings }) =>
     findings.map((finding): ReportedFinding => {
       const key = keyOf(finding);

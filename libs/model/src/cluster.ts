@@ -129,6 +129,15 @@ export const Cluster = z.strictObject({
   networkKeyGeneration: z.int().nonnegative().optional(),
   /** Absent until it is changed; see `logSettingsOf`. */
   logRetention: LogRetention.optional(),
+  /**
+   * How long the history database keeps events, and the revisions of removed services and stacks. 0 keeps them forever,
+   * as does its absence in clusters created before 0.4.0.
+   */
+  historyRetentionMs: z
+    .int()
+    .max(36_500 * 86_400_000, 'must be at most 36500 days')
+    .refine((ms) => ms === 0 || ms >= 86_400_000, 'must be at least 1 day, or 0 to keep the history forever')
+    .optional(),
   /** Absent until a user changes a default. */
   alertThresholds: AlertThresholds.optional(),
   /** See `systemReservedOn`. Set in new clusters. Absent in clusters created before 0.4.0, which reserve nothing. */

@@ -21,6 +21,9 @@ export const DEFAULT_ADDRESS_POOLS: readonly string[] = ['10.56.0.0/13', '10.24.
 /** `Cluster.portTakeoverDelayMs` of a new cluster. */
 export const DEFAULT_PORT_TAKEOVER_DELAY_MS = 120_000;
 
+/** `Cluster.historyRetentionMs` of a new cluster. */
+export const DEFAULT_HISTORY_RETENTION_MS = 90 * 86_400_000;
+
 type Complete<T> = { readonly [K in keyof T]-?: Exclude<T[K], undefined> };
 
 export function effectiveRestartPolicy(policy: RestartPolicy | undefined): Complete<RestartPolicy> {

@@ -2,7 +2,7 @@ import { errorMessage } from '@skep/kernel';
 
 import { parseEndpointOptions } from './endpoint-options.ts';
 import { describeLogDriverProblem, logDriverProblem } from './log-drivers.ts';
-import { parseRoutes } from './route-labels.ts';
+import { parseRoutes, routesOf } from './route-labels.ts';
 import type { ServiceSpec } from './service.ts';
 
 type Options = Readonly<Record<string, string>>;
@@ -45,10 +45,11 @@ export function ignoredEndpointOptions(options: Options = {}): IgnoredOption[] {
 /** Returns the options and labels of a stored spec that are ignored because they are invalid. */
 export function ignoredOptions(spec: Pick<ServiceSpec, 'task' | 'labels'>): IgnoredOption[] {
   const { logDriver, networks = [] } = spec.task;
-  const routes = parseRoutes(spec);
+  // Valid routes are cached.
+  const routes = routesOf(spec).length > 0 ? undefined : parseRoutes(spec);
   return [
     ...ignoredLogOptions(logDriver?.name ?? '', logDriver?.options),
     ...networks.flatMap(({ driverOpts }) => ignoredEndpointOptions(driverOpts)),
-    ...(routes.ok ? [] : [{ option: routes.label, problem: routes.problem }]),
+    ...(routes?.ok !== false ? [] : [{ option: routes.label, problem: routes.problem }]),
   ];
 }

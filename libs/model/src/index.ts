@@ -120,6 +120,7 @@ export {
   DEFAULT_ADDRESS_POOLS,
   DEFAULT_DATA_PATH_PORT,
   DEFAULT_ALERT_THRESHOLDS,
+  DEFAULT_HISTORY_RETENTION_MS,
   DEFAULT_LOG_RETENTION,
   DEFAULT_NODE_CERT_EXPIRY_NS,
   DEFAULT_STOP_GRACE_NS,
@@ -395,7 +396,6 @@ export {
   VolumeStorage,
   VolumeTransfer,
   VolumeUser,
-  isAnonymousVolumeName,
   isDataDirectory,
   isRenaming,
   isTransferActive,
@@ -469,6 +469,7 @@ export { FailoverOverrides, FailoverSettings, failoverSettingsOf } from './failo
 export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './peer-discovery.ts';
 export { rebalanceChoiceOf } from './rebalance-label.ts';
 export { STARTED_WITH_ANONYMOUS_VOLUMES, hasAnonymousVolumes } from './legacy-status.ts';
+export { isAnonymousVolumeName } from './anonymous-volume.ts';
 export { IPV6_DISABLED_LABEL, IPV6_MTU_MIN, dualStackOf, isIpv6Pool, type DualStack } from './dual-stack.ts';
 export { CaRotation, CaRotationResult, ClusterCa, ExternalCaUrls } from './cluster-ca.ts';
 export { PORT_RANGE_FORMAT, coversPort, parsePortRange, type PortRange } from './port-range.ts';

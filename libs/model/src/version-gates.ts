@@ -117,6 +117,8 @@ export const VERSION_GATES = {
   trials: { session: 10 },
   /** The stream `searchLogs`, and `filter` in the streams of logs. */
   logSearch: { session: 10 },
+  /** `Assignments.retained`. */
+  retainedAssignments: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -220,6 +222,7 @@ export const VERSION_GATES = {
   imageRanges: { manager: 8 },
   /** Secrets from SOPS and Vault. An older leader would deploy the encrypted files. */
   secretSources: { manager: 8 },
+  historyRetention: { manager: 8 },
   /** `Service.sleeping`. */
   sleep: { manager: 8 },
   /** `Service.stagedUpdate`. An older leader would give the new revision all traffic. */

@@ -112,9 +112,6 @@ export type Volume = z.infer<typeof Volume>;
 
 export const volumeIdOf = (nodeId: string, name: string): string => `${nodeId}/${name}`;
 
-/** The engine names an anonymous volume with 64 hexadecimal digits. */
-export const isAnonymousVolumeName = (name: string): boolean => /^[\da-f]{64}$/.test(name);
-
 export const isDataDirectory = (name: string): boolean => name.startsWith('/');
 
 /**

@@ -157,6 +157,8 @@ export const en = {
       '{node} ({address}) receives only small overlay packets from {peers}: packets of {lost} bytes are lost, packets of {passed} bytes arrive.',
     'sched.disk': 'The disk of {node} ({path}) is almost full, and no other node is suitable.',
     'node.diskPressure': 'The disk of {node} ({path}) is {percent}% full. The node accepts no new tasks.',
+    'node.imageGcFailed':
+      'The disk of {node} stays at least {threshold}% full, because garbage collection finds nothing more that is safe to remove.',
     'node.diskPressureInodes':
       'The disk of {node} ({path}) uses {inodePercent}% of its inodes. The node accepts no new tasks.',
     'node.cloned':
@@ -311,6 +313,8 @@ export const en = {
       'Remove unused containers, images and volumes on {node}, or enlarge the disk. The task then starts automatically.',
     'node.diskPressure':
       'Remove unused containers, images and volumes on {node}, or enlarge the disk. Run this command on the host to see its disk usage.',
+    'node.imageGcFailed':
+      'Remove the images, containers and volumes on {node} that you no longer need, or enlarge the disk.',
     'node.cloned': 'Run this command on the cloned host to leave the cluster, then join it as a new node.',
     'manager.lost': 'Bring the host back online, or replace it with another manager.',
     'cluster.quorum':

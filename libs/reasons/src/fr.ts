@@ -158,6 +158,8 @@ export const fr: Texts = {
     'sched.disk': 'Le disque de {node} ({path}) est presque plein, et aucun autre nœud n’est éligible.',
     'node.diskPressure':
       'Le disque de {node} ({path}) est plein à {percent} %. Le nœud n’accepte plus de nouvelles tâches.',
+    'node.imageGcFailed':
+      'Le disque de {node} reste plein à au moins {threshold} %, car le nettoyage automatique ne trouve plus rien à supprimer sans risque.',
     'node.diskPressureInodes':
       'Le disque de {node} ({path}) utilise {inodePercent} % de ses inodes. Le nœud n’accepte plus de nouvelles tâches.',
     'node.cloned':
@@ -323,6 +325,8 @@ export const fr: Texts = {
       'Supprimez les conteneurs, images et volumes inutilisés sur {node}, ou agrandissez le disque. La tâche démarrera ensuite automatiquement.',
     'node.diskPressure':
       'Supprimez les conteneurs, images et volumes inutilisés sur {node}, ou agrandissez le disque. Lancez cette commande sur l’hôte pour voir l’utilisation du disque.',
+    'node.imageGcFailed':
+      'Supprimez les images, conteneurs et volumes de {node} dont vous n’avez plus besoin, ou agrandissez le disque.',
     'node.cloned':
       'Lancez cette commande sur l’hôte cloné pour quitter le cluster, puis ajoutez-le comme nouveau nœud.',
     'manager.lost': 'Remettez l’hôte en ligne, ou remplacez-le par un autre manager.',

@@ -4,7 +4,15 @@ import type { Texts } from './texts.ts';
 
 export type Language = 'en' | 'fr';
 
-export const LANGUAGES: Readonly<Record<Language, Texts>> = { en, fr };
+/** Getters, so that a bundled program loads only the languages that it uses. */
+export const LANGUAGES: Readonly<Record<Language, Texts>> = {
+  get en() {
+    return en;
+  },
+  get fr() {
+    return fr;
+  },
+};
 
 function languageOf(tag: string): Language | undefined {
   const [language = ''] = tag

@@ -24,6 +24,8 @@ export const setupFr = {
     'setting.projectHostAccess':
       'Les déployeurs du projet par défaut peuvent atteindre tous les projets par les hôtes.',
     'setting.nodeAddresses': 'Les nœuds acceptent les paquets VXLAN de toute adresse.',
+    'setting.historyRetention':
+      'Les événements sont conservés indéfiniment, donc la base d’historique ne cesse de grossir.',
     'setting.portTakeover': 'Un service peut prendre le port d’un processus de l’hôte qui redémarre.',
     'setting.systemReserved': 'Les tâches peuvent réserver tout le CPU et toute la mémoire d’un nœud.',
     'setting.portReadiness': 'Une nouvelle tâche peut recevoir du trafic avant d’écouter.',
@@ -85,6 +87,7 @@ export const setupFr = {
     'setting.secondFactor': 'Exigez un second facteur.',
     'setting.projectHostAccess': 'Retirez leurs permissions sur les hôtes.',
     'setting.nodeAddresses': 'N’acceptez que ceux des nœuds.',
+    'setting.historyRetention': 'Définissez une durée de rétention pour l’historique.',
     'setting.portTakeover': 'Retardez la reprise des ports.',
     'setting.systemReserved': 'Réservez-en une partie pour Skep.',
     'setting.portReadiness': 'Faites attendre le trafic jusqu’à l’ouverture de son port.',

@@ -8,6 +8,7 @@ const KEYS = {
   kind: encodeCbor('assignments'),
   mode: encodeCbor('mode'),
   changes: encodeCbor('changes'),
+  retained: encodeCbor('retained'),
   appliesTo: encodeCbor('appliesTo'),
   resultsIn: encodeCbor('resultsIn'),
 } as const;
@@ -64,13 +65,16 @@ function encodePart(chunks: readonly Uint8Array[], isLast: boolean): Uint8Array 
 }
 
 function* chunksOf(
-  { mode, appliesTo, resultsIn, changes }: Omit<Assignments, 't'>,
+  { mode, appliesTo, resultsIn, retained, changes }: Omit<Assignments, 't'>,
   encode: (change: AssignmentChange) => Uint8Array,
 ): Generator<Uint8Array, void> {
-  yield Uint8Array.of(MAP_OF + (appliesTo === undefined ? 4 : 5));
+  yield Uint8Array.of(MAP_OF + 4 + Number(appliesTo !== undefined) + Number(retained !== undefined));
   yield* [KEYS.t, KEYS.kind, KEYS.mode, encodeCbor(mode), KEYS.changes, arrayHeader(changes.length)];
   for (const change of changes) {
     yield encode(change);
+  }
+  if (retained !== undefined) {
+    yield* [KEYS.retained, encodeCbor(retained)];
   }
   if (appliesTo !== undefined) {
     yield* [KEYS.appliesTo, encodeCbor(appliesTo)];

@@ -71,8 +71,7 @@ export const ASSIGNMENT_KINDS = [
 ] as const;
 export type AssignmentKind = (typeof ASSIGNMENT_KINDS)[number];
 
-/** Adds or updates (`put`) or removes one object in a node's assignment set. */
-export const AssignmentChange = z.union([
+const AssignmentPut = z.discriminatedUnion('kind', [
   put('task', WireTask),
   put('secret', WirePayload),
   put('config', WirePayload),
@@ -95,6 +94,11 @@ export const AssignmentChange = z.union([
   put('isolation', WireIsolation),
   put('policy', WirePolicy),
   put('hostPorts', WireHostPorts),
+]);
+
+/** Adds or updates (`put`) or removes one object in a node's assignment set. */
+export const AssignmentChange = z.discriminatedUnion('op', [
+  AssignmentPut,
   z.strictObject({ op: z.literal('remove'), kind: z.enum(ASSIGNMENT_KINDS), id: z.string() }),
 ]);
 export type AssignmentChange = z.infer<typeof AssignmentChange>;
@@ -109,6 +113,13 @@ export const Assignments = z.strictObject({
   mode: z.enum(['complete', 'incremental']),
   appliesTo: z.string().optional(),
   resultsIn: z.string(),
+  /**
+   * Makes an incremental update the first one of a session. The agent keeps its assignments of these kinds, and the
+   * endpoints of other nodes on these networks. The update replaces all others. Needs the gate `retainedAssignments`.
+   */
+  retained: z
+    .strictObject({ kinds: z.array(z.enum(ASSIGNMENT_KINDS)), networkIds: z.array(z.string()) })
+    .optional(),
   changes: z.array(AssignmentChange),
 });
 export type Assignments = z.infer<typeof Assignments>;

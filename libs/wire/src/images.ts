@@ -42,6 +42,8 @@ export const FindImageRequest = z.object({
   /** Nodes that failed to provide the image. */
   failedNodes: z.array(z.string()).max(1000),
   hasRegistryFailed: z.boolean(),
+  /** The node can pull through a relay and act as one. Agents up to 0.3.0 do not send it. */
+  canRelay: z.boolean().optional(),
 });
 
 /** Resolves a name to a manifest digest, for pinning. */
@@ -59,6 +61,8 @@ export const ImageSource = z.object({
   nodeId: z.string(),
   /** host:port */
   addr: z.string(),
+  /** The preferred source: a node that is pulling the image and forwards it as it arrives. */
+  isRelay: z.boolean().optional(),
 });
 export type ImageSource = z.infer<typeof ImageSource>;
 
@@ -79,4 +83,12 @@ export const ResolveImageResponse = z.discriminatedUnion('t', [
   Wait,
 ]);
 
-export const SpareImagesResponse = z.object({ t: z.literal('spare'), images: z.array(Digest).max(10_000) });
+export const SpareImagesResponse = z.object({
+  t: z.literal('spare'),
+  /** The images whose copy on this node can be removed. */
+  images: z.array(Digest).max(10_000),
+  /** The images that no service, rollback or stack revision needs. Managers up to 0.4.0 do not send it. */
+  unneeded: z.array(Digest).max(10_000).optional(),
+  /** Those of `unneeded` that have, for each tag, a newer image of the same repository that is needed. */
+  superseded: z.array(Digest).max(10_000).optional(),
+});

@@ -40,7 +40,7 @@ export function ClusterScreen() {
       ) : (
         <div className="grid items-start gap-4 px-4 py-4 sm:px-6 xl:grid-cols-2">
           <div className="min-w-0 space-y-4">
-            <Settings spec={cluster.spec} />
+            <Settings cluster={cluster} />
             <GroupPanel group="failover" cluster={cluster} />
             <VolumeFailover cluster={cluster} />
             <Toggles settings={['maskSensitiveValues', 'publishIpv6']} cluster={cluster} />
@@ -87,7 +87,8 @@ function Setting({
   );
 }
 
-function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
+function Settings({ cluster }: { readonly cluster: ClusterView }) {
+  const { spec, historyRetentionMs = 0 } = cluster;
   const t = useTranslations('cluster');
   const duration = useDuration();
   return (
@@ -98,6 +99,12 @@ function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
         </Setting>
         <Setting name={t('fields.history')} value={spec.orchestration.taskHistoryRetentionLimit}>
           {t('texts.history')}
+        </Setting>
+        <Setting
+          name={t('fields.eventDays')}
+          value={historyRetentionMs === 0 ? 0 : duration(historyRetentionMs)}
+        >
+          {t('texts.eventDays')}
         </Setting>
         <Setting name={t('fields.certificateDays')} value={duration(spec.ca.nodeCertExpiryNs / NS_PER_MS)}>
           {t('texts.certificateDays')}

@@ -65,7 +65,10 @@ export function settingInputs(
     alertThresholds = DEFAULT_ALERT_THRESHOLDS,
     systemReserved = NO_SYSTEM_RESERVED,
   } = cluster;
-  const general = (path: string, key: 'name' | 'history' | 'certificateDays' | 'heartbeatSeconds') => ({
+  const general = (
+    path: string,
+    key: 'name' | 'history' | 'eventDays' | 'certificateDays' | 'heartbeatSeconds',
+  ) => ({
     path,
     label: t(`inputLabels.${key}`),
     hint: t(`texts.${key}`),
@@ -93,6 +96,11 @@ export function settingInputs(
         ...general('orchestration.taskHistoryRetentionLimit', 'history'),
         error: t('integerRange', { min: 0, max: 10_000 }),
         ...amount(spec.orchestration.taskHistoryRetentionLimit, 1, integer(0, 10_000)),
+      },
+      {
+        ...general('historyRetentionMs', 'eventDays'),
+        error: t('integerRange', { min: 0, max: 36_500 }),
+        ...amount(cluster.historyRetentionMs ?? 0, DAY_MS, integer(0, 36_500)),
       },
       {
         ...general('ca.nodeCertExpiryNs', 'certificateDays'),

@@ -34,7 +34,7 @@ export const clusterEndpoints = {
     path: '/cluster',
     tag: 'cluster',
     summary:
-      'Update cluster settings with a merge patch of the spec, `deployerPermissions`, `volumeFailover`, `failover`, `restrictLoopback`, `publishIpv6`, `addressPools`, `subnetPrefixLength`, `reservedPorts`, `portTakeoverDelayMs`, `strictNodeAddresses`, `maskSensitiveValues`, `requireSecondFactor`, `encryptNetworks`, `networkKeyIntervalMs`, `systemReserved`, `portReadiness`, `startFirst`, `pinDigests`, `logDriver`, `logRetention` and `alertThresholds`',
+      'Update cluster settings with a merge patch of the spec, `deployerPermissions`, `volumeFailover`, `failover`, `restrictLoopback`, `publishIpv6`, `addressPools`, `subnetPrefixLength`, `reservedPorts`, `portTakeoverDelayMs`, `strictNodeAddresses`, `maskSensitiveValues`, `requireSecondFactor`, `encryptNetworks`, `networkKeyIntervalMs`, `systemReserved`, `portReadiness`, `startFirst`, `pinDigests`, `logDriver`, `logRetention`, `historyRetentionMs` and `alertThresholds`',
     access: 'cluster.write',
     scope: 'cluster',
     query: z.strictObject({ version: Version.optional() }),

@@ -70,7 +70,7 @@ export function endpoint<
   Q extends z.ZodType = typeof NoQuery,
   B extends z.ZodType = typeof NoBody,
 >(init: EndpointInit<P, Q, B, R>): Endpoint<P, Q, B, R> {
-  return defined({
+  const plain: Omit<Endpoint<P, Q, B, R>, 'params' | 'query' | 'body' | 'response'> = defined({
     method: init.method,
     path: init.path,
     tag: init.tag,
@@ -81,10 +81,22 @@ export function endpoint<
     isAtLeader: init.isAtLeader ?? false,
     hasLocalFallback: init.hasLocalFallback === true,
     status: init.status ?? 200,
-    params: init.params ?? (NoParams as unknown as P),
-    query: init.query ?? (NoQuery as unknown as Q),
-    body: init.body ?? (NoBody as unknown as B),
-    response: init.response,
     example: init.example,
   });
+  // The bundle builds a schema when it is first read, and most processes read few.
+  return {
+    ...plain,
+    get params() {
+      return init.params ?? (NoParams as unknown as P);
+    },
+    get query() {
+      return init.query ?? (NoQuery as unknown as Q);
+    },
+    get body() {
+      return init.body ?? (NoBody as unknown as B);
+    },
+    get response() {
+      return init.response;
+    },
+  };
 }

@@ -26,7 +26,7 @@ export function releasedNameOf(field: z.core.$ZodType): string | undefined {
 }
 
 /** A field that was renamed or that contains renamed fields. Arrays and unions add no level. */
-interface Field {
+export interface Field {
   readonly name: string;
   readonly releasedName: string;
   readonly children: readonly Field[];
@@ -34,7 +34,7 @@ interface Field {
 
 const FIELDS = new WeakMap<z.core.$ZodType, readonly Field[]>();
 
-function fieldsOf(schema: z.core.$ZodType): readonly Field[] {
+export function fieldsOf(schema: z.core.$ZodType): readonly Field[] {
   const fields = FIELDS.get(schema) ?? findFields(schema);
   FIELDS.set(schema, fields);
   return fields;
@@ -61,7 +61,7 @@ function findFields(schema: z.core.$ZodType): readonly Field[] {
 type Naming = 'standard' | 'released' | 'both';
 
 /** Accepts either name of each field. If a value has both, the standard one wins. */
-function rename(fields: readonly Field[], value: unknown, naming: Naming): unknown {
+export function rename(fields: readonly Field[], value: unknown, naming: Naming): unknown {
   if (fields.length === 0) {
     return value;
   }

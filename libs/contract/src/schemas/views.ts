@@ -85,6 +85,7 @@ export const ClusterView = z.strictObject({
   networkKeyGeneration: clusterShape.networkKeyGeneration,
   logDriver: clusterShape.logDriver,
   logRetention: clusterShape.logRetention,
+  historyRetentionMs: clusterShape.historyRetentionMs,
   alertThresholds: clusterShape.alertThresholds,
   systemReserved: clusterShape.systemReserved,
   caForceRotate: clusterShape.caForceRotate,

@@ -7,11 +7,11 @@ import type { ClusterState, ServiceState } from '../check.ts';
 import { checkNodes } from './nodes.ts';
 
 /** Checks a node on which `ports` are reserved, with services that publish the given ports. */
-function findingsOf(ports: string, published: Record<string, number[]>): unknown[] {
+function findingsOf(ports: string, published: Record<string, number[]>, kind = 'portReserved'): unknown[] {
   const node = {
     id: 'h1',
     spec: { availability: 'active' },
-    status: { state: 'ready', conditions: [{ kind: 'portReserved', params: { ports }, sinceMs: 1 }] },
+    status: { state: 'ready', conditions: [{ kind, params: { ports }, sinceMs: 1 }] },
   } as unknown as Node;
   const services = Object.entries(published).map(([name, numbers]) => ({
     service: {
@@ -46,4 +46,8 @@ test("a service's finding names only its own ports, and the node has one alert",
     ['node:h1:node.portReserved:git', '22/tcp', ['git'], false],
     ['node:h1:node.portReserved:old', '2377/tcp', ['old'], false],
   ]);
+});
+
+test('a failed garbage collection adds no alert to that about the disk', () => {
+  expect(findingsOf('', {}, 'imageGcFailed')).toEqual([['node:h1:node.imageGcFailed', '', [], false]]);
 });

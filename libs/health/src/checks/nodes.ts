@@ -27,6 +27,10 @@ export function checkNodes(state: ClusterState): CheckResult {
     if (reason.code.startsWith('node.proxy')) {
       return conditionFinding(node, reason, (domains ??= domainSubjects(domainStates(state))));
     }
+    if (reason.code === 'node.imageGcFailed') {
+      // The alert about the disk's usage already covers it.
+      return { ...conditionFinding(node, reason, []), severity: 'warning', alert: false };
+    }
     return reason.code.startsWith('node.port')
       ? portFindings(node, reason, state)
       : conditionFinding(node, reason, []);

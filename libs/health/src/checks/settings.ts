@@ -32,6 +32,7 @@ const RECOMMENDED: readonly (readonly [code: string, flags: string, applies: App
   ['setting.portReadiness', '--port-readiness=true', isUnset('portReadiness')],
   ['setting.startFirst', '--start-first=true', isUnset('startFirst')],
   ['setting.pinDigests', '--pin-digests=true', isUnset('pinDigests')],
+  ['setting.historyRetention', '--history-retention 90d', isUnset('historyRetentionMs')],
   ['setting.logLimit', '--log-opt max-size=20m --log-opt max-file=5', lacksLogLimit],
   [
     'setting.networkVolumes',

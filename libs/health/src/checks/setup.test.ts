@@ -99,6 +99,7 @@ describe('settings', () => {
     ['--port-readiness', { portReadiness: false }],
     ['--start-first', { startFirst: false }],
     ['--pin-digests', { pinDigests: false }],
+    ['--history-retention', { historyRetentionMs: 0 }],
     ['--log-opt', { logDriver: { name: 'json-file' } }],
     ['--network-volume-failover', { failover: { networkVolumes: true } }],
   ])('the hint for %s ends with %j', (flag, choice) => {
