@@ -106,9 +106,10 @@ export {
 export { applyTaskPlan } from './reconciler/apply-task-plan.ts';
 export {
   continueScaleUp,
-  isSettled,
+  addedReplicas,
+  settledStateOf,
   reconcileSlots,
-  type RolloutProgress,
+  type SettledService,
 } from './reconciler/reconcile-incremental.ts';
 export { reconcileService } from './reconciler/reconcile-service.ts';
 export { hasRunningDependents } from './reconciler/reconcile-stopped.ts';
@@ -119,7 +120,7 @@ export { scheduleSettingsOf } from './schedules/settings.ts';
 export { specChange } from './tasks/spec-change.ts';
 export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
-export { isActive, isNodeReachable } from './tasks/slot.ts';
+export { isActive, isNodeReachable, isRetired } from './tasks/slot.ts';
 export { hasReleaseFailed, recoverLastGood } from './tasks/good-revision.ts';
 export { isTaskCurrent } from './tasks/spec-change.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';

@@ -33,6 +33,9 @@ export type NetworkIpam = NonNullable<Network['ipam']>;
 /** Limits an added subnet to 256 times the cluster's subnet size. */
 const DOUBLINGS_MAX = 8;
 
+/** The least recently used cursor is dropped, because its network may be gone. Its search then starts at the first address. */
+const CURSORS_MAX = 10_000;
+
 /** Whether a network spans the cluster. Other networks (`host`, `bridge`) are local to each node. */
 export function isOverlay(spec: NetworkSpec): boolean {
   return spec.driver === undefined || spec.driver === 'overlay';
@@ -246,6 +249,14 @@ export class AddressAllocator {
     });
   }
 
+  #setCursor(key: string, value: bigint): void {
+    this.#cursors.delete(key);
+    this.#cursors.set(key, value);
+    if (this.#cursors.size > CURSORS_MAX) {
+      this.#cursors.delete(this.#cursors.keys().next().value ?? '');
+    }
+  }
+
   #next(tx: ReadTx, network: Network, pool: NetworkIpam[number]): string | undefined {
     const { id: networkId, spec } = network;
     const reserved = (spec.ipam?.configs ?? []).flatMap(({ auxAddresses = {} }) =>
@@ -264,7 +275,7 @@ export class AddressAllocator {
       const address = formatIp({ family: subnet.family, value });
       const isFree = address !== pool.gateway && !reserved.includes(address);
       if (isFree && tx.ownerOfAddress(networkId, address) === undefined) {
-        this.#cursors.set(key, value + 1n > last ? first : value + 1n);
+        this.#setCursor(key, value + 1n > last ? first : value + 1n);
         return address;
       }
     }

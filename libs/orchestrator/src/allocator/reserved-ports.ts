@@ -20,8 +20,16 @@ export function knownReservations(tx: ReadTx): KnownReservation[] {
   return [
     ...(cluster === undefined ? [] : [reservedPort('dataPath', 'udp', cluster.dataPathPort)]),
     ...clusterReservedPorts({ reservedPorts: cluster?.reservedPorts, dockerPort: dockerPortOf(cluster) }),
-    ...tx.list('node').flatMap((node) => portsOf(node).map((port) => ({ ...port, node }))),
+    ...tx.list('node').flatMap(reservationsOn),
   ];
+}
+
+const nodeReservations = new WeakMap<Node, readonly KnownReservation[]>();
+
+function reservationsOn(node: Node): readonly KnownReservation[] {
+  const reservations = nodeReservations.get(node) ?? portsOf(node).map((port) => ({ ...port, node }));
+  nodeReservations.set(node, reservations);
+  return reservations;
 }
 
 /** Nodes up to 0.3.0 do not report their ports. Some follow from their other fields. */

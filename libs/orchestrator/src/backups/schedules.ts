@@ -1,6 +1,5 @@
 import { isFromFuture } from '@skep/kernel';
 import {
-  STACK_LABEL,
   formatBackupDestination,
   type BackupDestinationSpec,
   type BackupPlan,
@@ -25,10 +24,7 @@ export function isSameScope(one: BackupScope, other: BackupScope): boolean {
 
 /** A stack of `docker stack deploy` can consist of services alone. */
 export function stackExists(tx: ReadTx, stack: string): boolean {
-  return (
-    tx.byName('stack', stack) !== undefined ||
-    tx.list('service').some(({ spec }) => spec.labels?.[STACK_LABEL] === stack)
-  );
+  return tx.byName('stack', stack) !== undefined || tx.find('service', 'stack', stack).length > 0;
 }
 
 /** The cluster's schedule, and those of the stacks that exist. */

@@ -12,7 +12,7 @@ import { routeOwnersOf } from '../routes/route-owners.ts';
 
 export type AutomaticSource = 'acme' | 'internal';
 
-type DemandTx = Pick<ReadTx, 'cluster' | 'list'>;
+type DemandTx = Pick<ReadTx, 'find' | 'cluster' | 'list'>;
 
 /** Derives the ID from the name, so that a repeated or concurrent write cannot create a second object. */
 export function certificateIdOf(type: 'automatic' | 'uploaded', name: string): string {

@@ -60,10 +60,7 @@ export function setAttachments(
     throw new SwarmError('not_found', `node ${nodeId} is not part of this cluster`);
   }
   const existing = new Map(
-    tx
-      .list('attachment')
-      .filter((attachment) => attachment.nodeId === nodeId)
-      .map((attachment) => [attachment.containerId, attachment]),
+    tx.find('attachment', 'node', nodeId).map((attachment) => [attachment.containerId, attachment]),
   );
   const reportedIds = new Set(containers.map(({ containerId }) => containerId));
   let changes = 0;
@@ -220,9 +217,5 @@ export function containersOn(tx: ReadTx, networkId: string): string | undefined 
 }
 
 export function removeAttachmentsOf(tx: WriteTx, nodeId: string): void {
-  for (const attachment of tx.list('attachment')) {
-    if (attachment.nodeId === nodeId) {
-      tx.remove('attachment', attachment.id);
-    }
-  }
+  tx.find('attachment', 'node', nodeId).forEach(({ id }) => tx.remove('attachment', id));
 }

@@ -74,6 +74,7 @@ export interface UpdateClusterInput extends LogFields, PortFields, ReleaseDefaul
   readonly publishIpv6?: boolean | undefined;
   readonly encryptNetworks?: boolean | undefined;
   readonly networkKeyIntervalMs?: number | undefined;
+  readonly historyRetentionMs?: number | undefined;
   readonly caForceRotate?: number | undefined;
   readonly alertThresholds?: Cluster['alertThresholds'];
   readonly systemReserved?: Cluster['systemReserved'];
@@ -113,6 +114,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     ...portSettings(tx, input),
     ...encryptionSettings(tx, input),
     ...logSettings(tx, input),
+    ...historySetting(tx, input),
     ...alertSettings(tx, input),
     ...failoverSettings(tx, input),
     ...reservationSetting(tx, input),
@@ -231,6 +233,16 @@ function logSettings(tx: ReadTx, { logDriver, logRetention }: LogFields): LogFie
     assertManagersSupport(tx, 'logSettings', 'log settings');
   }
   return defined({ logDriver, logRetention });
+}
+
+function historySetting(
+  tx: ReadTx,
+  { historyRetentionMs }: UpdateClusterInput,
+): Pick<Cluster, 'historyRetentionMs'> {
+  if (historyRetentionMs !== undefined) {
+    assertManagersSupport(tx, 'historyRetention', 'history retention periods');
+  }
+  return defined({ historyRetentionMs });
 }
 
 export function setJoinTokens(

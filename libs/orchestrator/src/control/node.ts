@@ -34,7 +34,9 @@ export function updateNode(tx: WriteTx, input: UpdateNodeInput): Node {
 }
 
 function assertNotLastManager(tx: ReadTx, nodeId: string): void {
-  const others = tx.list('node').filter((node) => node.spec.role === 'manager' && node.id !== nodeId);
+  const others = tx
+    .find('node', 'manager')
+    .filter((node) => node.spec.role === 'manager' && node.id !== nodeId);
   if (others.length === 0) {
     throw new SwarmError('failed_precondition', 'attempting to demote the last manager of the swarm');
   }

@@ -51,7 +51,7 @@ export function startingRunUsing(tx: ReadTx, kind: PayloadKind, id: string): Tas
 }
 
 export function liveTasksUsing(tx: ReadTx, kind: PayloadKind, id: string): Task[] {
-  return tx.list('task').filter((task) => isAlive(task) && hasPayload(task.spec, kind, id));
+  return tx.find('task', 'payload', id).filter((task) => isAlive(task) && hasPayload(task.spec, kind, id));
 }
 
 function hasPayload({ container }: TaskSpec, kind: PayloadKind, id: string): boolean {

@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import { liveSpecs, type CustomRole, type RoleBinding, type Share, type SharedKind } from '@skep/model';
-import { ownershipOf, projectOf, type ReadTx, type WriteTx } from '@skep/store';
+import { ownedByProject, ownershipOf, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { requireCluster } from './cluster.ts';
@@ -62,9 +62,8 @@ function usesObject(
     const object = tx.get(kind, id);
     return object !== undefined && ownershipOf(tx, kind, object)?.name === name;
   };
-  return tx
-    .list('service')
-    .filter(({ spec, pendingDelete }) => pendingDelete !== true && projectOf(tx, spec.name) === project)
+  return ownedByProject(tx, 'service', project)
+    .filter(({ pendingDelete }) => pendingDelete !== true)
     .flatMap(liveSpecs)
     .flatMap(objectIdsOf)
     .some(isShared);

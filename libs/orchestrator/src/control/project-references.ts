@@ -114,10 +114,13 @@ function assertOwnVolumes(tx: ReadTx, spec: ServiceSpec, stored: ServiceSpec | u
 
 /** An image that was built for a project has its prefix. Other projects could read its files. */
 function assertOwnImages(tx: ReadTx, { name, task }: ServiceSpec): void {
-  const scope = imageScopeOf(tx, projectOf(tx, name));
-  const foreign = imagesOf(task.container).find((image) => isForeignImage(scope, image));
+  const project = projectOf(tx, name);
+  // The first test needs no list of projects, and rules out most images.
+  const foreign = imagesOf(task.container).find(
+    (image) => isForeignImage({ project }, image) && isForeignImage(imageScopeOf(tx, project), image),
+  );
   if (foreign !== undefined) {
-    throw outsideProject(scope.project, ['task.container.image', 'image', localImageNameOf(foreign)]);
+    throw outsideProject(project, ['task.container.image', 'image', localImageNameOf(foreign)]);
   }
 }
 

@@ -1,9 +1,8 @@
 import { SwarmError } from '@skep/kernel';
-import { retainedSpecs, STACK_LABEL, type Config, type Secret, type ServiceSpec } from '@skep/model';
+import { retainedSpecs, type Config, type Secret, type ServiceSpec } from '@skep/model';
 import { ENTRY_CHANGES_MAX, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import { hasReleaseFailed } from '../tasks/good-revision.ts';
-import { goodStackRevisions } from '../tasks/good-stack-revisions.ts';
 import { failedDeploymentOf } from './deployments/find.ts';
 import type { PayloadKind } from './payload-versions.ts';
 
@@ -16,15 +15,14 @@ export function objectIdsOf({ task: { networks = [], container } }: ServiceSpec)
   ];
 }
 
-/** Returns the IDs of the networks, secrets and configs that a rollback needs. A deploy does not prune them. */
-export function retainedObjectIds(tx: ReadTx): Set<string> {
+/** Whether a rollback needs a network, secret or config. A deploy does not prune it. */
+export function isRetained(tx: ReadTx, id: string): boolean {
   const earlier = tx
-    .list('service')
+    .find('service', 'reference', id)
     .flatMap((service) => (service.pendingDelete === true ? [] : retainedSpecs(service).slice(1)));
-  return new Set([
-    ...earlier.flatMap(objectIdsOf),
-    ...goodStackRevisions(tx).flatMap(({ objectIds }) => objectIds),
-  ]);
+  return (
+    earlier.some((spec) => objectIdsOf(spec).includes(id)) || tx.find('stack', 'reference', id).length > 0
+  );
 }
 
 interface Holder {
@@ -36,7 +34,7 @@ interface Holder {
 /** Returns the services and stacks with an unproven release whose last good revision needs an object. */
 export function holdersOf(tx: ReadTx, id: string): Holder[] {
   const services = tx
-    .list('service')
+    .find('service', 'reference', id)
     .filter(
       ({ lastGood, pendingDelete }) =>
         lastGood && pendingDelete !== true && objectIdsOf(lastGood.spec).includes(id),
@@ -46,15 +44,15 @@ export function holdersOf(tx: ReadTx, id: string): Holder[] {
       name: service.spec.name,
       hasFailed: hasReleaseFailed(service),
     }));
-  const stacks = tx.list('stack').flatMap((stack): Holder[] => {
+  const stacks = tx.find('stack', 'reference', id).flatMap((stack): Holder[] => {
     const good = stack.releases?.good[0];
     if (good === undefined || good.revision === stack.revision || !good.objectIds.includes(id)) {
       return [];
     }
     // `docker stack rm` removes the services and then the other objects, but not the stack.
     const hasServices = tx
-      .list('service')
-      .some(({ spec, pendingDelete }) => pendingDelete !== true && spec.labels?.[STACK_LABEL] === stack.name);
+      .find('service', 'stack', stack.name)
+      .some(({ pendingDelete }) => pendingDelete !== true);
     return hasServices
       ? [{ kind: 'stack', name: stack.name, hasFailed: failedDeploymentOf(tx, stack) !== undefined }]
       : [];
@@ -75,8 +73,8 @@ export function releasedPayloads(
 ): { readonly kind: PayloadKind; readonly payload: Secret | Config }[] {
   return (['secret', 'config'] as const).flatMap((kind) =>
     tx
-      .list(kind)
-      .filter(({ id, pendingDelete }) => pendingDelete === true && holdersOf(tx, id).length === 0)
+      .find(kind, 'pendingDelete')
+      .filter(({ id }) => holdersOf(tx, id).length === 0)
       .map((payload) => ({ kind, payload })),
   );
 }

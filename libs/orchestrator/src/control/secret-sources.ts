@@ -11,7 +11,7 @@ import type { ControlEnv } from './env.ts';
 import { liveTasksUsing, originalNameOf } from './payload-versions.ts';
 import { requireProject, updateProject } from './projects.ts';
 import { isBusy } from './redeploy.ts';
-import { retainedObjectIds } from './retained-objects.ts';
+import { isRetained } from './retained-objects.ts';
 import { rotatePayload, servicesOnOldVersions, withNewestVersion } from './rotate-payload.ts';
 import { updateService } from './service.ts';
 import { holderOf } from './stacks/stack-hold.ts';
@@ -108,9 +108,8 @@ export function storeVaultValue(tx: WriteTx, secret: Secret, data: Uint8Array, e
 }
 
 function removeUnusedVersions(tx: WriteTx, { spec }: Secret): void {
-  const retained = retainedObjectIds(tx);
   const isUnused = ({ id }: Secret): boolean =>
-    !retained.has(id) &&
+    !isRetained(tx, id) &&
     servicesReferencing(tx, 'secret', id).length === 0 &&
     liveTasksUsing(tx, 'secret', id).length === 0;
   const versions = tx.list('secret').filter((each) => originalNameOf(each) === spec.name);

@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, isDeepEqual } from '@skep/kernel';
 import {
   STACK_LABEL,
   claimedDomainsOf,
@@ -185,7 +185,7 @@ export function assertDomainsFree(
   if (conflict !== undefined) {
     throw domainConflict(conflict);
   }
-  if (isStackDeploy !== true) {
+  if (isStackDeploy !== true && !isDeepEqual(routes, current && routesOf(current.spec))) {
     assertClusterLimits([...listedRouteOwnersOf(tx).filter(({ id }) => id !== ownId), own]);
   }
 }
@@ -196,8 +196,11 @@ export function assertAccessLists(
   spec: ServiceSpec,
   { ownId, isStackDeploy }: DomainCheck,
 ): void {
+  const current = tx.get('service', ownId ?? '')?.spec;
+  const listsOf = (each: ServiceSpec): unknown => [routesOf(each), each.task.container.secrets];
   if (
     isStackDeploy !== true &&
+    !isDeepEqual(listsOf(spec), current && listsOf(current)) &&
     routesOf(spec).some(
       ({ allow, basicAuth, maintenanceAllow }) =>
         allow.length > 0 || (basicAuth ?? maintenanceAllow) !== undefined,
@@ -209,12 +212,9 @@ export function assertAccessLists(
 
 /** Rejects a stack in which two services have the same domain. A service that is `leaving` hands its domains over. */
 export function assertStackDomains(tx: ReadTx, stack: string, leaving: readonly Service[]): void {
-  const all = listedRouteOwnersOf(tx);
-  const owners = all.filter(
-    ({ service }) =>
-      service !== undefined &&
-      stackOf(service.spec) === stack &&
-      !leaving.some(({ id }) => id === service.id),
+  const leavingIds = new Set(leaving.map(({ id }) => id));
+  const owners = listedRouteOwnersOf(tx, tx.find('service', 'stack', stack)).filter(
+    ({ service }) => service !== undefined && !leavingIds.has(service.id),
   );
   const conflict = domainClaimsOf(holdersOf(owners)).find(({ owner: { service }, shadowedBy }) => {
     const other = shadowedBy?.owner.service;
@@ -224,7 +224,7 @@ export function assertStackDomains(tx: ReadTx, stack: string, leaving: readonly 
     throw domainConflict(conflict, `service ${conflict.owner.service?.spec.name ?? ''}: `);
   }
   if (owners.length > 0) {
-    assertClusterLimits(all);
+    assertClusterLimits(listedRouteOwnersOf(tx));
   }
 }
 

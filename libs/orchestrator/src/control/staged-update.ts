@@ -4,6 +4,7 @@ import { FULL_WEIGHT, activeStageOf } from '@skep/model/staged-update';
 import type { WriteTx } from '@skep/store';
 
 import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
+import { watchAll } from '../reconciler/rollout-progress.ts';
 import { stagedRolloutOf } from '../reconciler/rollout.ts';
 import { emptyPlan, type PlannedEvent } from '../reconciler/task-plan.ts';
 import { failRollout } from '../reconciler/update-failure.ts';
@@ -66,7 +67,7 @@ export function applyStageDecision(tx: WriteTx, service: Service, decision: Stag
       write(tx, service, {});
       const failure = { cause: 'canary', message: `the canary was aborted: ${decision.reason}` } as const;
       const input = { service, nowMs: tx.nowMs, createMax: 0, node: () => undefined };
-      failRollout({ failure }, [], stagedRolloutOf(input, plan));
+      failRollout({ failure }, watchAll([]), stagedRolloutOf(input, plan));
       break;
     }
     default:

@@ -10,7 +10,7 @@ import { isAlive, slotName } from '../tasks/slot.ts';
 export const LEASE_MANAGERS_MIN = 3;
 
 export const managerCount = (tx: ReadTx): number =>
-  tx.list('node').filter(({ manager }) => manager !== undefined).length;
+  tx.find('node', 'manager').filter(({ manager }) => manager !== undefined).length;
 
 /** Covers a leader's clock that is 10% fast and a node's clock that is 10% slow. */
 const CLOCK_RATIO_MAX = 1.25;

@@ -64,8 +64,7 @@ export function startGate(tx: ReadTx, service: Service): (task: Task) => TaskRea
 /** Returns the tasks that may still run, although they were stopped or their node cannot be reached. */
 function unconfirmedTasks(tx: ReadTx, { spec }: Service): Task[] {
   return tx
-    .list('service')
-    .filter((each) => each.spec.name === spec.name)
+    .find('service', 'name', spec.name)
     .flatMap(({ id }) => tx.tasksByService(id))
     .filter((task) => isAlive(task) && compareTaskStates(task.status.state, 'assigned') >= 0)
     .filter(

@@ -49,7 +49,7 @@ const allManagersSupport = (
   feature: 'failover' | 'goodRevisions' | 'nodeAddresses' | 'deployments' | 'backupScopes',
 ): boolean =>
   tx
-    .list('node')
+    .find('node', 'manager')
     .every(
       (node) => !isManagerWithout(node, feature) || (isLevelPending(node) && supports(node, 'lostTasks')),
     );
@@ -91,7 +91,7 @@ function isLevelPending({ manager, description }: Node): boolean {
 
 export function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
   return tx
-    .list('node')
+    .find('node', 'manager')
     .filter((node) => isManagerWithout(node, feature))
     .map(nameOfNode)
     .sort();
@@ -107,7 +107,7 @@ export function assertManagersSupport(tx: ReadTx, feature: ManagerFeature, subje
   if (old.length === 0) {
     return;
   }
-  const joining = new Set(tx.list('node').filter(isLevelPending).map(nameOfNode));
+  const joining = new Set(tx.find('node', 'manager').filter(isLevelPending).map(nameOfNode));
   const names = old.join(', ');
   throw new SwarmError(
     'failed_precondition',

@@ -35,7 +35,7 @@ export const LABEL_PREFIXES = [
 ] as const;
 
 /** Whether a node matches the placement constraints of a task spec. */
-export const matchesPlacement = (node: Node, { placement }: TaskSpec): boolean =>
+export const matchesPlacement = (node: Node, { placement }: Pick<TaskSpec, 'placement'>): boolean =>
   constraintsOf(placement).every((constraint) => matchesConstraint(constraint, constraintSubject(node)));
 
 /** Why a node can no longer run a task that is assigned to it. */

@@ -18,7 +18,7 @@ import {
   UsageMeter,
   excessUsage,
   limitsUsage,
-  projectStates,
+  quotaStateOf,
   reservedSpecOf,
   sumUsage,
   type ProjectState,
@@ -103,13 +103,12 @@ function projectChanges(tx: WriteTx): ProjectChange[] {
     ...runs.map(({ serviceName }) => serviceName),
     ...deployed,
   ];
-  let stateOf: ReturnType<typeof projectStates> | undefined;
   return [...new Set(names.map((name) => projectOf(tx, name)))].flatMap((project) => {
     const quota = tx.get('project', project)?.quota;
     if (quota === undefined) {
       return [];
     }
-    const state = (stateOf ??= projectStates(tx))(project);
+    const state = quotaStateOf(tx, project);
     const isOwn = ({ spec }: Workload): boolean => projectOf(tx, spec.name) === project;
     const changed = new Map(services.flatMap(({ before, after }) => (after ? [[after.id, before]] : [])));
     const { starting } = admissionNotes(tx);
@@ -172,7 +171,7 @@ function addedViolations(tx: WriteTx, { project, quota, specs }: ProjectChange):
   const context: RuleContext = {
     project,
     quota,
-    nodes: tx.list('node'),
+    nodes: quota.nodeConstraints === undefined ? [] : tx.list('node'),
     imageFacts: (image) => images.get(image),
   };
   const meter = new UsageMeter(tx, quota);

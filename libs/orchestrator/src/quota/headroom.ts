@@ -12,7 +12,7 @@ import { projectOf, type ReadTx } from '@skep/store';
 import { matchesPlacement } from '../nodes/node-fitness.ts';
 import { isGlobal } from '../volumes/claims.ts';
 import { allowedNodes, usedNodesOf } from './project-nodes.ts';
-import { QUOTA_RESOURCES, UsageMeter, limitsUsage, projectStates, sumUsage, taskUsage } from './usage.ts';
+import { QUOTA_RESOURCES, UsageMeter, limitsUsage, quotaStateOf, sumUsage, taskUsage } from './usage.ts';
 
 interface Headroom {
   /** The number of additional tasks that fit. */
@@ -46,7 +46,7 @@ export function replicaHeadroom(tx: ReadTx, service: Service): number {
     (each) => quota[each] !== undefined && (service.spec.task.resources?.limits?.[each] ?? 0) === 0,
   );
   const meter = new UsageMeter(tx, quota);
-  const state = projectStates(tx)(project);
+  const state = quotaStateOf(tx, project);
   const perTask = withSidecars(tx, service).map(({ spec }) => taskUsage(spec.task));
   return lacksLimit ? 0 : headroomOf(quota, meter.total(state), sumUsage(perTask)).tasks;
 }
@@ -79,7 +79,7 @@ export function quotaNodesOf(tx: ReadTx, service: Service): QuotaNodes {
   }
   const { resource, tasks } = headroomOf(
     quota,
-    new UsageMeter(tx, quota, 'placed').total(projectStates(tx)(project)),
+    new UsageMeter(tx, quota, 'placed').total(quotaStateOf(tx, project)),
     sumUsage(withSidecars(tx, service).map(({ spec }) => taskUsage(spec.task))),
   );
   const denied = new Set(added.slice(tasks));

@@ -1,12 +1,4 @@
-import {
-  constraintSubject,
-  constraintsOf,
-  matchesConstraint,
-  type Node,
-  type ProjectQuota,
-  type Service,
-  type ServiceSpec,
-} from '@skep/model';
+import type { Node, ProjectQuota, Service, ServiceSpec } from '@skep/model';
 import { projectOf, type ReadTx } from '@skep/store';
 
 import { matchesPlacement } from '../nodes/node-fitness.ts';
@@ -19,8 +11,7 @@ export const quotaOfName = (tx: ReadTx, name: string): ProjectQuota | undefined 
 
 /** Whether a node matches the node constraints of a quota. */
 export function isProjectNode({ nodeConstraints }: ProjectQuota, node: Node): boolean {
-  const subject = constraintSubject(node);
-  return constraintsOf({ constraints: nodeConstraints }).every((each) => matchesConstraint(each, subject));
+  return matchesPlacement(node, { placement: { constraints: nodeConstraints } });
 }
 
 /** Returns the IDs of the nodes that a service runs on, or ran on according to its task history. */

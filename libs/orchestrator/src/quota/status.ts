@@ -14,7 +14,7 @@ import { RESOURCE_TITLES, formatAmount } from './admission.ts';
 import { quotaNodesOf } from './headroom.ts';
 import { isProjectNode } from './project-nodes.ts';
 import { specViolations, type RuleContext } from './spec-rules.ts';
-import { QUOTA_RESOURCES, UsageMeter, projectStates, type ProjectState } from './usage.ts';
+import { QUOTA_RESOURCES, UsageMeter, quotaStateOf, type ProjectState } from './usage.ts';
 
 /** A sum that is above its limit, formatted for messages. */
 interface Excess {
@@ -49,8 +49,9 @@ function tasksOnForeignNodes(tx: ReadTx, { services }: ProjectState, context: Ru
   });
 }
 
-/** Returns the usage of a project and its violations. Pass `state` to read several projects in one pass. */
-export function quotaStatusOf(tx: ReadTx, project: string, state = projectStates(tx)(project)): QuotaStatus {
+/** Returns the usage of a project and its violations. */
+export function quotaStatusOf(tx: ReadTx, project: string): QuotaStatus {
+  const state = quotaStateOf(tx, project);
   const quota = tx.get('project', project)?.quota ?? {};
   const meter = new UsageMeter(tx, quota);
   const usage = meter.total(state);
@@ -58,7 +59,7 @@ export function quotaStatusOf(tx: ReadTx, project: string, state = projectStates
   const context: RuleContext = {
     project,
     quota,
-    nodes: tx.list('node'),
+    nodes: quota.nodeConstraints === undefined ? [] : tx.list('node'),
     // The store does not record where an image came from. Admission pins each image that it checks.
     imageFacts: (image) =>
       pinnedDigestOf(image) === undefined ? undefined : { isLocal, signedBy: quota.signingKeys?.[0] },
@@ -101,6 +102,5 @@ export function quotaStatusOf(tx: ReadTx, project: string, state = projectStates
 /** Returns the status of each project that has a quota, by name. */
 export function quotaStatuses(tx: ReadTx): Map<string, QuotaStatus> {
   const limited = tx.list('project').filter(({ quota }) => quota !== undefined);
-  const stateOf = limited.length === 0 ? undefined : projectStates(tx);
-  return new Map(limited.map(({ name }) => [name, quotaStatusOf(tx, name, stateOf?.(name))]));
+  return new Map(limited.map(({ name }) => [name, quotaStatusOf(tx, name)]));
 }

@@ -21,7 +21,7 @@ import {
   type TaskSpec,
 } from '@skep/model';
 import { completionsOf } from '@skep/model/job-completions';
-import { projectOf, type ReadTx } from '@skep/store';
+import { ownedByProject, projectOf, type ReadTx } from '@skep/store';
 
 import { updateStrategyOf } from '@skep/model/update-strategy';
 import { matchesPlacement } from '../nodes/node-fitness.ts';
@@ -88,19 +88,15 @@ export interface ProjectState {
 
 export const isRunningOneOff = (task: Task): boolean => isActive(task) && !isTerminalState(task.status.state);
 
-/** Reads the state of several projects in one pass over the services. */
-export function projectStates(tx: ReadTx): (project: string) => ProjectState {
-  const live = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
-  const servicesOf = Map.groupBy(live, ({ spec }) => projectOf(tx, spec.name));
-  const stacksOf = Map.groupBy(tx.list('stack'), ({ name }) => projectOf(tx, name));
-  return (project) => {
-    const services = servicesOf.get(project) ?? [];
-    return {
-      services,
-      stacks: stacksOf.get(project) ?? [],
-      restores: tx.list('stackRestore').filter(({ stack }) => projectOf(tx, stack) === project),
-      oneOffs: services.flatMap(({ id }) => tx.oneOffTasksOf(id)).filter(isRunningOneOff),
-    };
+export function quotaStateOf(tx: ReadTx, project: string): ProjectState {
+  const services = ownedByProject(tx, 'service', project).filter(
+    ({ pendingDelete }) => pendingDelete !== true,
+  );
+  return {
+    services,
+    stacks: ownedByProject(tx, 'stack', project),
+    restores: tx.list('stackRestore').filter(({ stack }) => projectOf(tx, stack) === project),
+    oneOffs: services.flatMap(({ id }) => tx.oneOffTasksOf(id)).filter(isRunningOneOff),
   };
 }
 

@@ -48,7 +48,7 @@ export function reapTasks(
 
 /** Deletes a service that is pending deletion once it has no tasks. */
 export function removeServiceIfEmpty(tx: WriteTx, service: Service | undefined): void {
-  if (service?.pendingDelete === true && tx.tasksByService(service.id).length === 0) {
+  if (service?.pendingDelete === true && !tx.hasTask(service.id)) {
     tx.remove('service', service.id);
   }
 }

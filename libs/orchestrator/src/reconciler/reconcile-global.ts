@@ -40,9 +40,10 @@ export function fillNodes(
   const empty = [...new Set([...forLastGood, ...forCurrent])].filter(
     ({ id }) => !filled.has(id) && !adopting.has(id),
   );
+  const slotsByKey = new Map(slots.map((slot) => [slot.key, slot]));
   for (const node of empty.slice(0, input.createMax)) {
     const { id } = node;
-    const slot = slots.find(({ key }) => key === id);
+    const slot = slotsByKey.get(id);
     const hasToWait = slot !== undefined && stoppingTasks(slot, input.node).length > 0;
     plan.create.push({
       slot: 0,

@@ -1,36 +1,92 @@
-import { isServingTask, isSidecar, isSuspended, startAfterOf, type Service } from '@skep/model';
+import { isDeepEqual } from '@skep/kernel';
+import {
+  isServingTask,
+  isSidecar,
+  isSuspended,
+  isUpdateUnfinished,
+  startAfterOf,
+  type Service,
+  type Task,
+} from '@skep/model';
 
-import { isGone, slotsByNumber, stoppingTasks, type SlotFacts } from '../tasks/slot.ts';
+import { isSameRelease } from '../tasks/good-revision.ts';
+import { isGone, slotsByNumber, type SlotFacts } from '../tasks/slot.ts';
+import { isShuttingDown } from './reconcile-replicated.ts';
 import { reconcileSlot } from './reconcile-slot.ts';
 import { isPreparedRetry } from './retry-queue.ts';
+import type { RolloutProgress } from './rollout-progress.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
-import { progressOf, type SlotProgress } from './slot-progress.ts';
+import { progressOf } from './slot-progress.ts';
+import { startedTaskOf } from './start-order.ts';
 import { startReadyTasks } from './start-ready.ts';
 import { emptyPlan, wakeAt, type PendingScaleUp, type IncrementalInput, type TaskPlan } from './task-plan.ts';
 import { advanceRollout, needsAllSlots, planUpdate } from './update-plan.ts';
 
-/**
- * Whether a service can be reconciled slot by slot once this full plan is applied. That requires that only a scale-up
- * remains, and that its slots are independent apart from a rollout, which {@link RolloutProgress} tracks.
- */
-export function isSettled(service: Service, plan: TaskPlan): boolean {
-  const { mode, labels, task } = service.spec;
-  const canGrow = plan.growth !== undefined && plan.progress === undefined;
-  return (
-    mode.type === 'replicated' &&
-    !isSidecar(service.spec) &&
-    !isSuspended(service) &&
-    service.stagedUpdate === undefined &&
-    (plan.hasMore !== true || canGrow) &&
-    plan.updateStatus === undefined &&
-    !needsAllSlots(service) &&
-    (task.placement?.maxReplicasPerNode ?? 0) === 0 &&
-    startAfterOf(labels).length === 0
-  );
+/** What the passes over single slots need to know about the other slots of a service. */
+export interface SettledService extends Pick<TaskPlan, 'progress' | 'filledUpToSlot'> {
+  /** The service does not wait for its dependencies because this task has started. A change of it needs a full pass. */
+  readonly startedTaskId: string | undefined;
 }
 
-/** The progress of a service's rollout, by slot number. */
-export type RolloutProgress = Map<number, SlotProgress>;
+/**
+ * Returns the state of a service that can be reconciled slot by slot once this full plan is applied. That requires that
+ * only a scale-up remains, and that its slots are independent apart from a rollout. `tasks` are those after the plan.
+ */
+export function settledStateOf(
+  service: Service,
+  plan: TaskPlan,
+  tasks: readonly Task[],
+): SettledService | undefined {
+  const { progress, filledUpToSlot } = plan;
+  const canGrow = plan.growth !== undefined && progress === undefined;
+  if (
+    !hasIndependentSlots(service) ||
+    plan.updateStatus !== undefined ||
+    (plan.hasMore === true && !canGrow)
+  ) {
+    return undefined;
+  }
+  const hasDependencies = startAfterOf(service.spec.labels).length > 0;
+  const started = hasDependencies ? startedTaskOf(service, tasks) : undefined;
+  return hasDependencies && started === undefined
+    ? undefined
+    : { ...(progress && { progress }), filledUpToSlot, startedTaskId: started?.id };
+}
+
+const hasIndependentSlots = (service: Service): boolean =>
+  service.spec.mode.type === 'replicated' &&
+  !isSidecar(service.spec) &&
+  !isSuspended(service) &&
+  service.stagedUpdate === undefined &&
+  !needsAllSlots(service) &&
+  (service.spec.task.placement?.maxReplicasPerNode ?? 0) === 0;
+
+/** The fields that a scale command writes. Without a release in progress, they have no effect on existing tasks. */
+const SCALE_FIELDS = {
+  spec: undefined,
+  previousSpec: undefined,
+  previousSpecVersion: undefined,
+  priorGood: undefined,
+  isPreviousUnserved: undefined,
+  updateStatus: undefined,
+  lastAutoscale: undefined,
+  changedFrom: undefined,
+  version: undefined,
+  updatedAtMs: undefined,
+} satisfies Partial<Record<keyof Service, undefined>>;
+
+/** Returns the number of replicas that a change adds to a service that has some. Returns 0 if it does anything else. */
+export function addedReplicas(before: Service, after: Service): number {
+  const [from, to] = [before.spec.mode, after.spec.mode];
+  if (from.type !== 'replicated' || to.type !== 'replicated' || from.replicas === 0) {
+    return 0;
+  }
+  const isScale =
+    [before, after].every((each) => each.lastGood === undefined && !isUpdateUnfinished(each)) &&
+    isSameRelease(before.spec, after.spec) &&
+    isDeepEqual({ ...before, ...SCALE_FIELDS }, { ...after, ...SCALE_FIELDS });
+  return isScale ? Math.max(0, to.replicas - from.replicas) : 0;
+}
 
 export interface IncrementalPlan {
   readonly plan: TaskPlan;
@@ -39,7 +95,7 @@ export interface IncrementalPlan {
 }
 
 /**
- * Reconciles only the given slots. The service must have been {@link isSettled}, and only its tasks and nodes may have
+ * Reconciles only the given slots. The service must have been settled, and only its tasks and nodes may have
  * changed since. Updates `progress` for these slots and advances a rollout from it. Returns undefined if a full pass is
  * needed.
  */
@@ -58,16 +114,16 @@ export function reconcileSlots(
       return undefined;
     }
     if (facts === 'gone') {
-      progress?.delete(number);
+      progress?.delete(String(number));
     } else if (progress !== undefined) {
-      progress.set(number, progressOf(facts, rollout));
+      progress.set(progressOf(facts, rollout));
     } else if (!planWithoutRollout(facts, rollout)) {
       return undefined;
     }
     wakes.set(number, plan.wakeAtMs);
   }
   if (progress !== undefined) {
-    advanceRollout([...progress.values()], rollout);
+    advanceRollout(progress, rollout);
   }
   return { plan, wakes };
 }
@@ -107,7 +163,7 @@ function planWithoutRollout(facts: SlotFacts, rollout: Rollout): boolean {
   return plan.updateStatus === undefined;
 }
 
-/** Plans the next scale-up batch of an {@link isSettled} service. A full pass per batch would take quadratic time. */
+/** Plans the next scale-up batch of a settled service. A full pass per batch would take quadratic time. */
 export function continueScaleUp(input: IncrementalInput, { afterSlot, count }: PendingScaleUp): TaskPlan {
   const plan = emptyPlan();
   const batchSize = Math.min(count, input.createMax);
@@ -119,10 +175,11 @@ export function continueScaleUp(input: IncrementalInput, { afterSlot, count }: P
     const isTaken =
       existing !== undefined && reconcileSlot(existing, { ...input, tasks }, emptyPlan()).isOccupied;
     if (!isTaken) {
-      const hasToWait = existing !== undefined && stoppingTasks(existing, input.node).length > 0;
+      const hasToWait = existing !== undefined && isShuttingDown(existing, input);
       plan.create.push({ slot, desiredState: hasToWait ? 'ready' : 'running' });
     }
   }
+  plan.filledUpToSlot = slot;
   if (batchSize < count) {
     plan.growth = { afterSlot: slot, count: count - batchSize };
   }

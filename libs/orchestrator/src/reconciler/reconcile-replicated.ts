@@ -41,10 +41,23 @@ export function reconcileReplicas(base: ReconcileInput, plan: TaskPlan): SlotFac
     scaleUp({ input, plan, staying, vacant, count: replicas - staying.length });
   }
   const facts = staying.map((upkeep) => upkeep.facts);
+  plan.filledUpToSlot = lastFilledSlot([...facts.map(({ slot }) => slot), ...plan.create], vacant);
   for (const slot of facts) {
     startReadyTasks(slot, input, plan);
   }
   return facts;
+}
+
+function lastFilledSlot(
+  filled: readonly { readonly slot: number }[],
+  vacant: readonly Slot[],
+): number | undefined {
+  const taken = new Set(filled.map(({ slot }) => slot));
+  let last = 0;
+  while (taken.has(last + 1)) {
+    last += 1;
+  }
+  return vacant.some((slot) => isEmptied(slot) && !taken.has(slot.slot)) ? undefined : last;
 }
 
 function replicasOf(service: Service): number {
@@ -65,12 +78,10 @@ interface ScaleUp {
  */
 function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
   const taken = new Set(staying.map(({ facts }) => facts.slot.slot));
-  const stopping = new Set(
-    vacant.filter((slot) => stoppingTasks(slot, input.node).some(isShutDown)).map(({ slot }) => slot),
-  );
+  const stopping = new Set(vacant.filter((slot) => isShuttingDown(slot, input)).map(({ slot }) => slot));
   const revision = fillsWithLastGood(input) ? { isLastGood: true } : {};
   const batchSize = Math.min(count, input.createMax);
-  const emptied = vacant.filter(({ tasks: [latest] }) => latest !== undefined && isShutDown(latest));
+  const emptied = vacant.filter(isEmptied);
   for (const { slot } of emptied.slice(0, batchSize)) {
     taken.add(slot);
     plan.create.push({ ...revision, slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
@@ -93,6 +104,12 @@ function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
 
 /** Whether a task was shut down without its slot being removed. */
 const isShutDown = (task: Task): boolean => task.desiredState === 'shutdown';
+
+const isEmptied = ({ tasks: [latest] }: Slot): boolean => latest !== undefined && isShutDown(latest);
+
+/** Whether a new task in a vacant slot has to wait for an old one. */
+export const isShuttingDown = (slot: Slot, { node }: Pick<ReconcileInput, 'node'>): boolean =>
+  stoppingTasks(slot, node).some(isShutDown);
 
 /**
  * Removes slots without a running task first, then those on the nodes with the most replicas, then the highest numbers.
@@ -123,24 +140,21 @@ function scaleDown(service: Service, slots: readonly SlotResult[], plan: TaskPla
   );
   plan.create.splice(0, plan.create.length, ...plan.create.filter((task) => !created.has(task)));
   const leaving = [...surplus].slice(-STOP_MAX);
-  leaving.forEach((slot) => {
-    removeSlot(slot, plan);
-  });
+  removeSlots(leaving, plan);
   if (leaving.length < surplus.size) {
     plan.hasMore = true;
   }
   return ranked.slice(0, replicas).map(({ upkeep }) => upkeep);
 }
 
-/** Marks all tasks of a slot for removal, including its history. */
-export function removeSlot(slot: Slot, plan: TaskPlan): void {
-  for (const task of slot.tasks) {
-    const planned = plan.stop.findIndex(({ taskId }) => taskId === task.id);
-    if (planned !== -1) {
-      plan.stop.splice(planned, 1);
-    }
-    if (task.desiredState !== 'remove') {
-      plan.stop.push({ taskId: task.id, desiredState: 'remove' });
+/** Marks all tasks of the slots for removal, including their history. */
+function removeSlots(slots: readonly Slot[], plan: TaskPlan): void {
+  const tasks = slots.flatMap((slot) => slot.tasks);
+  const ids = new Set(tasks.map(({ id }) => id));
+  plan.stop.splice(0, plan.stop.length, ...plan.stop.filter(({ taskId }) => !ids.has(taskId)));
+  for (const { id, desiredState } of tasks) {
+    if (desiredState !== 'remove') {
+      plan.stop.push({ taskId: id, desiredState: 'remove' });
     }
   }
 }

@@ -4,6 +4,7 @@ import { taskSetsOf, type TaskSet } from '../staged/task-sets.ts';
 import { replicasIn } from '../tasks/autoscale-policy.ts';
 import { isActive, isAvailable, isNodeReachable, isRunning, type SlotFacts } from '../tasks/slot.ts';
 import { reconcileReplicas, reconcileReplicated } from './reconcile-replicated.ts';
+import { watchAll } from './rollout-progress.ts';
 import { stagedRolloutOf, type Rollout } from './rollout.ts';
 import { progressOf, type SlotProgress } from './slot-progress.ts';
 import { evictionCauseOf } from './task-fitness.ts';
@@ -35,10 +36,7 @@ function reconcileBoth(input: ReconcileInput, live: TaskSet, trial: TaskSet): Ta
   if (input.hold !== undefined) {
     awaitHold(input.hold, rollout);
   } else if (isUpdateUnfinished(input.service)) {
-    applyFailureAction(
-      slots.map((facts) => trialProgressOf(facts, rollout)),
-      rollout,
-    );
+    applyFailureAction(watchAll(slots.map((facts) => trialProgressOf(facts, rollout))), rollout);
   }
   return {
     ...plan,

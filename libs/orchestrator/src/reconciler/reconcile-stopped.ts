@@ -55,13 +55,22 @@ export function hasRunningDependents(tx: ReadTx, service: Service, nowMs: number
     );
   };
   const dependencyIds = dependencyIdsOf(tx, service);
-  return tx
-    .list('service')
-    .some(
-      (other) =>
-        isSuspended(other) &&
-        !dependencyIds.has(other.id) &&
-        dependencyIdsOf(tx, other).has(service.id) &&
-        tx.tasksByService(other.id).some(isPending),
-    );
+  return dependentsOf(tx, service).some(
+    (other) =>
+      isSuspended(other) &&
+      !dependencyIds.has(other.id) &&
+      dependencyIdsOf(tx, other).has(service.id) &&
+      tx.hasTask(other.id, isPending),
+  );
+}
+
+/** Returns the services that name a service as a dependency or as their target, directly or indirectly. */
+function dependentsOf(tx: ReadTx, service: Service): Service[] {
+  const found = new Map<string, Service>([[service.id, service]]);
+  for (const { spec } of found.values()) {
+    const name = spec.name.toLowerCase();
+    tx.find('service', 'dependency', name).forEach((other) => found.set(other.id, other));
+  }
+  found.delete(service.id);
+  return [...found.values()];
 }

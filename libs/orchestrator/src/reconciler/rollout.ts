@@ -7,7 +7,7 @@ import {
 } from '@skep/model';
 
 import { isRollback, rolloutPolicy } from './rollout-policy.ts';
-import type { RolloutView, SlotProgress } from './slot-progress.ts';
+import type { RolloutView } from './slot-progress.ts';
 import type { ReconcileInput, TaskPlan } from './task-plan.ts';
 
 /** The context of one step of an update or a rollback. */
@@ -67,14 +67,10 @@ export function operationOf(rollout: Rollout): 'rollback' | 'update' {
     : 'update';
 }
 
-export function eventAttributes(
-  failed: number,
-  progress: readonly SlotProgress[],
-  rollout: Rollout,
-): Record<string, string> {
+export function eventAttributes(failed: number, total: number, rollout: Rollout): Record<string, string> {
   return {
     failed: String(failed),
-    total: String(progress.length),
+    total: String(total),
     ...(operationOf(rollout) === 'rollback' ? { rollback: 'true' } : {}),
   };
 }

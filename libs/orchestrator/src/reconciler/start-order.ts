@@ -93,6 +93,12 @@ function findWait(service: Service, search: Search): DependencyWait | undefined 
   return first;
 }
 
+/** Returns a running task that ends the wait of its service for dependencies, for as long as it is unchanged. */
+export const startedTaskOf = (service: Service, tasks: readonly Task[]): Task | undefined =>
+  tasks.find(
+    (task) => isActive(task) && isRunning(task) && hasStarted(service, task) && !predatesStop(service, task),
+  );
+
 /** Returns the conditions that a service has to wait for now. */
 function pendingConditions(tx: ReadTx, service: Service): StartAfter[] {
   if (

@@ -1,7 +1,7 @@
 import type { CrashLoop, GoodRevision, Node, Service, Task, TaskReason, UpdateStatus } from '@skep/model';
 
 import type { UnfitCause } from '../nodes/node-fitness.ts';
-import type { SlotProgress } from './slot-progress.ts';
+import type { RolloutProgress } from './rollout-progress.ts';
 
 export interface NewTask {
   /** 1-based; 0 for global services. */
@@ -72,11 +72,13 @@ export interface TaskPlan {
   /** When the rollout's next step is due. That step needs only {@link progress}, not a full pass. */
   rolloutWakeAtMs?: number | undefined;
   /** The progress of each slot, while a rollout is in progress. */
-  progress?: readonly SlotProgress[];
+  progress?: RolloutProgress;
   /** A batch limit was reached, so another pass must follow immediately. */
   hasMore?: boolean;
   /** Set if the only remaining work is to add slots. */
   growth?: PendingScaleUp;
+  /** A scale-up continues after this slot. Absent if it has to refill emptied slots first. */
+  filledUpToSlot?: number | undefined;
   readonly events: PlannedEvent[];
 }
 

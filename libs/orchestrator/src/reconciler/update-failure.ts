@@ -5,6 +5,7 @@ import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { mayHeal } from '../tasks/restart-policy.ts';
 import { isAvailable, isRunning, slotName } from '../tasks/slot.ts';
 import { startTimeoutMs, DEFAULT_DEADLINE_MS, ownDeadlineMs } from '../tasks/update-deadline.ts';
+import { watchAll, type WatchedSlots } from './rollout-progress.ts';
 import { eventAttributes, operationOf, revisionRollbackField, type Rollout } from './rollout.ts';
 import { isPrepared, type SlotProgress } from './slot-progress.ts';
 import { wakeRollout } from './task-plan.ts';
@@ -17,12 +18,12 @@ const MESSAGE_CHARS_MAX = 500;
 const HEALTH_CHECK = { intervalNs: 30e9, retries: 3 } as const;
 
 /** Pauses or rolls back if too many slots have failed, or if one makes no progress. Returns true if it did. */
-export function applyFailureAction(progress: readonly SlotProgress[], rollout: Rollout): boolean {
+export function applyFailureAction(slots: WatchedSlots, rollout: Rollout): boolean {
   const { service, nowMs } = rollout;
-  const failed = progress.flatMap(({ failedTask }) => failedTask ?? []);
+  const failed = slots.watched.flatMap(({ failedTask }) => failedTask ?? []);
   const task = failed.find((each) => !mayHeal(each)) ?? failed[0];
-  if (task === undefined || isTolerated(progress, rollout)) {
-    return progress.some((slot) => slot.phase === 'moving' && failIfStalled(slot, progress, rollout));
+  if (task === undefined || isTolerated(slots, rollout)) {
+    return slots.watched.some((slot) => slot.phase === 'moving' && failIfStalled(slot, slots, rollout));
   }
   const { err, state } = task.status;
   const failure = { cause: 'task', taskId: task.id, message: `${slotName(task)}: ${err ?? state}` } as const;
@@ -30,7 +31,7 @@ export function applyFailureAction(progress: readonly SlotProgress[], rollout: R
     mayHeal(task) && service.updateStatus?.pausedBy === undefined
       ? nowMs + startTimeoutMs(service)
       : undefined;
-  failRollout({ failure, retryUntilMs }, progress, rollout);
+  failRollout({ failure, retryUntilMs }, slots, rollout);
   return true;
 }
 
@@ -40,12 +41,17 @@ export const mayFailWhilePaused = (service: Service): boolean =>
   fallbackOf(service) !== undefined &&
   !hasReleaseFailed(service);
 
-function isTolerated(progress: readonly SlotProgress[], { policy }: Rollout): boolean {
-  const failed = progress.filter(({ failedTask }) => failedTask !== undefined).length;
-  return policy.failureAction === 'continue' || failed * 1000 <= policy.maxFailurePerMille * progress.length;
+const countFailed = ({ watched }: WatchedSlots): number =>
+  watched.filter(({ failedTask }) => failedTask !== undefined).length;
+
+function isTolerated(slots: WatchedSlots, { policy }: Rollout): boolean {
+  return (
+    policy.failureAction === 'continue' ||
+    countFailed(slots) * 1000 <= policy.maxFailurePerMille * slots.total
+  );
 }
 
-function failIfStalled(slot: SlotProgress, progress: readonly SlotProgress[], rollout: Rollout): boolean {
+function failIfStalled(slot: SlotProgress, slots: WatchedSlots, rollout: Rollout): boolean {
   const { current, stopping } = slot.facts;
   const [task] = current;
   if (task === undefined || isAvailable(task) || (task.status.state === 'ready' && stopping.length > 0)) {
@@ -60,7 +66,7 @@ function failIfStalled(slot: SlotProgress, progress: readonly SlotProgress[], ro
     why: `${slotName(task)} is ${state}${detail === state ? '' : `: ${detail}`}`,
     taskId: task.id,
   };
-  return failAtDeadline(stall, progress, rollout);
+  return failAtDeadline(stall, slots, rollout);
 }
 
 /** A health check determines when a start has failed, so the deadline does not cut it short. */
@@ -86,7 +92,7 @@ interface Stall {
 }
 
 /** Fails the rollout if it has waited until its deadline. Returns true if it did. */
-export function failAtDeadline(stall: Stall, progress: readonly SlotProgress[], rollout: Rollout): boolean {
+export function failAtDeadline(stall: Stall, slots: WatchedSlots, rollout: Rollout): boolean {
   const { service, startedAtMs, nowMs, plan } = rollout;
   const { sinceMs = 0, defaultMs, why, taskId } = stall;
   const limitMs = ownDeadlineMs(service.spec) ?? defaultMs;
@@ -97,14 +103,14 @@ export function failAtDeadline(stall: Stall, progress: readonly SlotProgress[], 
     return false;
   }
   const message = `no progress for ${formatDurationMs(limitMs)}: ${why}`;
-  failRollout({ failure: defined({ cause: 'deadline', message, taskId }) }, progress, rollout);
+  failRollout({ failure: defined({ cause: 'deadline', message, taskId }) }, slots, rollout);
   return true;
 }
 
 /** Rolls back if the policy asks for it and a revision has served. Otherwise pauses. */
 export function failRollout(
   outcome: { readonly failure: Failure; readonly retryUntilMs?: number | undefined },
-  progress: readonly SlotProgress[],
+  slots: WatchedSlots,
   rollout: Rollout,
 ): void {
   const { service, plan, nowMs, startedAtMs, rollbackTo } = rollout;
@@ -137,7 +143,7 @@ export function failRollout(
     severity: 'error',
     message: status.message,
     attributes: {
-      ...eventAttributes(progress.filter(({ failedTask }) => failedTask).length, progress, rollout),
+      ...eventAttributes(countFailed(slots), slots.total, rollout),
       ...(failure.cause === 'task' ? {} : { cause: failure.message }),
     },
   });
@@ -166,8 +172,11 @@ export function settleRetries(progress: readonly SlotProgress[], rollout: Rollou
   const hasHealed = (task: Task): boolean =>
     (task.loop !== undefined || task.createdAtMs > pausedAtMs) && isPrepared(task);
   if (progress.some(({ failedTask }) => failedTask !== undefined && !mayHeal(failedTask))) {
-    applyFailureAction(progress, rollout);
-  } else if (isTolerated(progress, rollout) && progress.some(({ facts }) => facts.current.some(hasHealed))) {
+    applyFailureAction(watchAll(progress), rollout);
+  } else if (
+    isTolerated(watchAll(progress), rollout) &&
+    progress.some(({ facts }) => facts.current.some(hasHealed))
+  ) {
     const message = `${operationOf(rollout)} resumed after a retry`;
     const { failure: _healed, ...rest } = paused;
     plan.updateStatus = {

@@ -3,9 +3,10 @@ import { isUpdatePaused, isUpdateUnfinished, isUpdating, type Service } from '@s
 
 import { fallbackOf } from '../tasks/good-revision.ts';
 import { hasSucceeded } from '../tasks/restart-policy.ts';
-import { isAvailable, isRunning, type Slot, type SlotFacts } from '../tasks/slot.ts';
+import { isAvailable, isRunning, type SlotFacts } from '../tasks/slot.ts';
 import { DEFAULT_DEADLINE_MS } from '../tasks/update-deadline.ts';
 import type { RolloutPolicy } from './rollout-policy.ts';
+import { RolloutProgress, watchAll, type WatchedSlots } from './rollout-progress.ts';
 import { eventAttributes, operationOf, revisionRollbackField, type Rollout } from './rollout.ts';
 import { hasPassedMonitor, progressOf, type SlotProgress } from './slot-progress.ts';
 import { switchToStopFirst } from './spare-capacity.ts';
@@ -38,14 +39,14 @@ export function planUpdate(slots: readonly SlotFacts[], rollout: Rollout): void 
   }
   const progress = slots.map((facts) => progressOf(facts, rollout));
   if (isUpdating(service)) {
-    plan.progress = progress;
-    advanceRollout(progress, rollout);
+    plan.progress = new RolloutProgress(progress);
+    advanceRollout(plan.progress, rollout);
     return;
   }
   stopReplaced(progress, rollout);
   const dirty = progress.filter(({ phase }) => phase === 'dirty');
   if (mayFailWhilePaused(service)) {
-    applyFailureAction(progress, rollout);
+    applyFailureAction(watchAll(progress), rollout);
   } else if (isUpdatePaused(service)) {
     settleRetries(progress, rollout);
     keepRetrying(progress, rollout);
@@ -85,9 +86,7 @@ function keepRetrying(progress: readonly SlotProgress[], { service, policy, plan
     plan.updateStatus === undefined &&
     !progress.some(isAttempt)
   ) {
-    replacementOrder(progress.filter(({ phase }) => phase === 'dirty'))
-      .slice(0, 1)
-      .forEach((facts) => replaceSlot(facts, policy, plan));
+    new RolloutProgress(progress).nextDirty(1).forEach((facts) => replaceSlot(facts, policy, plan));
   }
 }
 
@@ -97,9 +96,9 @@ export function awaitHold({ failure, subject = 'a migration', problem }: Hold, r
   }
   if (failure === undefined) {
     const why = `waiting for ${subject}${problem === undefined ? '' : `: ${problem}`}`;
-    failAtDeadline({ defaultMs: DEFAULT_DEADLINE_MS.long, why }, [], rollout);
+    failAtDeadline({ defaultMs: DEFAULT_DEADLINE_MS.long, why }, watchAll([]), rollout);
   } else {
-    failRollout({ failure }, [], rollout);
+    failRollout({ failure }, watchAll([]), rollout);
   }
 }
 
@@ -127,15 +126,16 @@ function checkProof(progress: readonly SlotProgress[], rollout: Rollout): void {
 }
 
 /** Plans the next step of a rollout that is in progress. */
-export function advanceRollout(progress: readonly SlotProgress[], rollout: Rollout): void {
-  stopReplaced(progress, rollout);
-  if (applyFailureAction(progress, rollout) || switchToStopFirst(progress, rollout)) {
+export function advanceRollout(progress: RolloutProgress, rollout: Rollout): void {
+  const slots = progress.watch(rollout.nowMs - rollout.policy.delayNs / 1e6);
+  stopReplaced(slots.watched, rollout);
+  if (applyFailureAction(slots, rollout) || switchToStopFirst(progress, slots, rollout)) {
     return;
   }
-  const dirty = progress.filter(({ phase }) => phase === 'dirty');
-  replaceNext(dirty, progress, rollout);
-  if (dirty.length === 0) {
-    completeAfterMonitor(progress, rollout);
+  if (progress.dirtyCount > 0) {
+    replaceNext(progress, slots, rollout);
+  } else if (!slots.watched.some(({ phase }) => phase === 'moving')) {
+    completeAfterMonitor(progress.all(), rollout);
   }
 }
 
@@ -155,18 +155,12 @@ function stopReplaced(progress: readonly SlotProgress[], { nowMs, plan }: Rollou
   }
 }
 
-function replaceNext(
-  dirty: readonly SlotProgress[],
-  progress: readonly SlotProgress[],
-  rollout: Rollout,
-): void {
+function replaceNext(progress: RolloutProgress, { watched }: WatchedSlots, rollout: Rollout): void {
   const { policy, nowMs, plan, createMax } = rollout;
-  if (dirty.length === 0) {
-    return;
-  }
+  const { dirtyCount } = progress;
   const delayMs = policy.delayNs / 1e6;
   let busy = 0;
-  for (const { phase, doneAtMs } of progress) {
+  for (const { phase, doneAtMs } of watched) {
     const isInDelay = doneAtMs !== undefined && doneAtMs + delayMs > nowMs;
     if (phase === 'moving' || isInDelay) {
       busy += 1;
@@ -175,22 +169,20 @@ function replaceNext(
       wakeRollout(plan, doneAtMs + delayMs);
     }
   }
-  const free = policy.parallelism === 0 ? dirty.length : Math.max(0, policy.parallelism - busy);
-  const capacity = free >= dirty.length && keepsLastTask(progress, rollout) ? dirty.length - 1 : free;
+  const free = policy.parallelism === 0 ? dirtyCount : Math.max(0, policy.parallelism - busy);
+  const capacity = free >= dirtyCount && keepsLastTask(progress, rollout) ? dirtyCount - 1 : free;
   const batchSize = Math.max(0, Math.min(capacity, createMax - plan.create.length));
-  if (batchSize < Math.min(capacity, dirty.length)) {
+  if (batchSize < Math.min(capacity, dirtyCount)) {
     wakeRollout(plan, nowMs);
   }
-  replacementOrder(dirty)
-    .slice(0, batchSize)
-    .forEach((facts) => replaceSlot(facts, policy, plan));
+  progress.nextDirty(batchSize).forEach((facts) => replaceSlot(facts, policy, plan));
 }
 
 /**
  * Whether the last old task must wait until a new one has passed its monitor period. With stop-first, a release that
  * crashes after a second would otherwise replace every task before its first failure.
  */
-function keepsLastTask(progress: readonly SlotProgress[], rollout: Rollout): boolean {
+function keepsLastTask(progress: RolloutProgress, rollout: Rollout): boolean {
   const { policy, service, plan } = rollout;
   const isGuarded =
     policy.order === 'stop-first' &&
@@ -198,13 +190,11 @@ function keepsLastTask(progress: readonly SlotProgress[], rollout: Rollout): boo
     policy.failureAction !== 'continue' &&
     operationOf(rollout) === 'update' &&
     fallbackOf(service) !== undefined;
-  if (
-    !isGuarded ||
-    !progress.some(({ phase, facts }) => phase === 'dirty' && facts.outdated.some(isRunning))
-  ) {
+  if (!isGuarded || !progress.nextDirty(Infinity).some(({ outdated }) => outdated.some(isRunning))) {
     return false;
   }
   const startedMs = progress
+    .all()
     .flatMap(({ facts }) => facts.current.filter(isRunning))
     .reduce((first, { startedAtMs = 0 }) => Math.min(first, startedAtMs), Infinity);
   const passedMs = startedMs + policy.monitorNs / 1e6;
@@ -213,35 +203,6 @@ function keepsLastTask(progress: readonly SlotProgress[], rollout: Rollout): boo
   }
   wakeRollout(plan, passedMs);
   return true;
-}
-
-/**
- * Orders slots without an available task first, and slots that may have to wait for disk space last. Standbys precede
- * the ready tasks, so that the traffic moves only once.
- */
-function replacementOrder(dirty: readonly SlotProgress[]): SlotFacts[] {
-  const ranks = Map.groupBy(
-    dirty.map(({ facts }) => facts),
-    replacementRank,
-  );
-  return (['idle', 'standby', 'serving', 'blocked'] as const).flatMap(
-    (rank) => ranks.get(rank)?.sort((a, b) => compareSlots(a.slot, b.slot)) ?? [],
-  );
-}
-
-function replacementRank({ isOnFullDisk, outdated }: SlotFacts): 'idle' | 'standby' | 'serving' | 'blocked' {
-  const task = outdated.find(isAvailable);
-  if (isOnFullDisk === true) {
-    return 'blocked';
-  }
-  if (task === undefined) {
-    return 'idle';
-  }
-  return task.status.readiness === 'standby' ? 'standby' : 'serving';
-}
-
-function compareSlots(a: Slot, b: Slot): number {
-  return a.slot - b.slot || (a.key < b.key ? -1 : 1);
 }
 
 /** Creates the replacement. With stop-first, `keptTasks` stops the old task once its node has prepared the new one. */
@@ -254,10 +215,10 @@ function replaceSlot({ slot, outdated, stopping }: SlotFacts, policy: RolloutPol
 function completeAfterMonitor(progress: readonly SlotProgress[], rollout: Rollout): void {
   const { policy, plan, nowMs, startedAtMs } = rollout;
   // `progress` does not include the tasks that this plan creates.
-  if (plan.create.length > 0 || progress.some(({ phase }) => phase === 'moving')) {
+  if (plan.create.length > 0) {
     return;
   }
-  const lastMs = Math.max(0, ...progress.map(({ doneAtMs }) => doneAtMs ?? 0));
+  const lastMs = progress.reduce((last, { doneAtMs = 0 }) => Math.max(last, doneAtMs), 0);
   const monitorEndMs = lastMs + policy.monitorNs / 1e6;
   if (lastMs > 0 && monitorEndMs > nowMs) {
     wakeRollout(plan, monitorEndMs);
@@ -266,7 +227,7 @@ function completeAfterMonitor(progress: readonly SlotProgress[], rollout: Rollou
   checkProof(progress, rollout);
   if (rollout.hasLeavingTasks === true && plan.isProven !== true) {
     const why = 'no task runs on a node that matches the new constraints';
-    failAtDeadline({ defaultMs: DEFAULT_DEADLINE_MS.short, why }, progress, rollout);
+    failAtDeadline({ defaultMs: DEFAULT_DEADLINE_MS.short, why }, watchAll(progress), rollout);
     return;
   }
   const failing = progress.filter(
@@ -291,6 +252,6 @@ function completeAfterMonitor(progress: readonly SlotProgress[], rollout: Rollou
     action: 'rollout.completed',
     severity: failing.length === 0 ? 'info' : 'warning',
     message,
-    attributes: eventAttributes(failing.length, progress, rollout),
+    attributes: eventAttributes(failing.length, progress.length, rollout),
   });
 }

@@ -13,8 +13,8 @@ export function countAccessEntries(
   change?: { readonly id: string | undefined; readonly spec: ServiceSpec },
 ): number {
   const specs = tx
-    .list('service')
-    .filter(({ id, pendingDelete }) => id !== change?.id && pendingDelete !== true)
+    .find('service', 'hasRoutes')
+    .filter(({ id }) => id !== change?.id)
     .map(({ spec }) => spec);
   const lists = [...specs, ...(change === undefined ? [] : [change.spec])].flatMap((spec) =>
     routesOf(spec).flatMap((route): (readonly [key: unknown, length: number])[] => {

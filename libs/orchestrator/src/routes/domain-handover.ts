@@ -166,8 +166,7 @@ export function settleHandover(tx: WriteTx, service: Service): Service {
   const { incoming, outgoing, ceded } = service.handover;
   const taken = takeOver(tx, service, new Set(incoming));
   // A receiver that was rolled back still waits, although it no longer lists the domain.
-  const receivers =
-    outgoing.length === 0 ? [] : tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
+  const receivers = outgoing.length === 0 ? [] : tx.find('service', 'hasHandover');
   const awaited = new Set(receivers.flatMap(({ handover }) => handover?.incoming ?? []));
   const live = new Set(domainNamesOf(liveSpecs(service).flatMap(routesOf)));
   return write(tx, service, {

@@ -17,8 +17,8 @@ export interface StoredRouteOwner extends RouteOwner {
 
 /** Returns those of `services` that have routes, and the console if it has a domain. */
 export function routeOwnersOf(
-  tx: Pick<ReadTx, 'cluster' | 'list'>,
-  services: readonly Service[] = tx.list('service'),
+  tx: Pick<ReadTx, 'cluster' | 'find'>,
+  services: readonly Service[] = tx.find('service', 'hasRoutes'),
 ): StoredRouteOwner[] {
   const consoleRoute = consoleRouteOf(proxySettingsOf(tx.cluster()));
   return [
@@ -36,8 +36,11 @@ export function routeOwnersOf(
 }
 
 /** Returns the owners with only the routes of their specs. A route that is merely retained must not block a change. */
-export function listedRouteOwnersOf(tx: Pick<ReadTx, 'cluster' | 'list'>): StoredRouteOwner[] {
-  return routeOwnersOf(tx)
+export function listedRouteOwnersOf(
+  tx: Pick<ReadTx, 'cluster' | 'find'>,
+  services?: readonly Service[],
+): StoredRouteOwner[] {
+  return routeOwnersOf(tx, services)
     .map((owner) =>
       owner.service === undefined ? owner : { ...owner, routes: routesOf(owner.service.spec) },
     )

@@ -18,7 +18,12 @@ const keyOf = ({ id, spec }: Service): string => spec.labels?.[STACK_LABEL] ?? `
 export const hasSleepLabel = ({ spec }: Service): boolean => sleepAfterMsOf(spec) !== undefined;
 
 export function sleepGroupsOf(tx: ReadTx, onlyKey?: string): SleepGroup[] {
-  const services = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
+  // The key of a service without a stack is its ID after a slash.
+  const candidates =
+    onlyKey === undefined
+      ? tx.list('service')
+      : [tx.find('service', 'stack', onlyKey), tx.get('service', onlyKey.slice(1)) ?? []].flat();
+  const services = candidates.filter(({ pendingDelete }) => pendingDelete !== true);
   const isSleeper = (service: Service): boolean => service.sleeping !== undefined || hasSleepLabel(service);
   const keys = new Set(onlyKey === undefined ? services.filter(isSleeper).map(keyOf) : [onlyKey]);
   const groups = Map.groupBy(keys.size === 0 ? [] : services.filter((each) => keys.has(keyOf(each))), keyOf);

@@ -69,10 +69,9 @@ export function runsOnce(tx: ReadTx, service: Service): boolean {
   if (service.jobIteration !== undefined || effectiveRestartPolicy(task.restart).condition === 'any') {
     return service.jobIteration !== undefined;
   }
-  const tasks = tx.tasksByService(service.id);
-  const hasFinished = service.lastGood === undefined && !tasks.some(isRunning);
+  const hasFinished = service.lastGood === undefined && !tx.hasTask(service.id, isRunning);
   return (
-    (hasFinished && tasks.some((each) => hasSucceeded(service, each))) ||
+    (hasFinished && tx.hasTask(service.id, (each) => hasSucceeded(service, each))) ||
     isRunSkipped(service) ||
     isMigration(tx, service)
   );
@@ -99,16 +98,17 @@ function hasRevisionServed(tx: WriteTx, service: Service): boolean | undefined {
   if (hasReleaseFailed(service) || blockingPreStart(service) !== undefined) {
     return false;
   }
-  const tasks = tx.tasksByService(service.id);
   if (service.lastGood !== undefined) {
-    const newTasks = tasks.filter(({ specVersion }) => specVersion === service.specVersion);
-    return newTasks.some((task) => hasServed(service, task, tx.nowMs));
+    return tx.hasTask(
+      service.id,
+      (task) => task.specVersion === service.specVersion && hasServed(service, task, tx.nowMs),
+    );
   }
-  if (tasks.some((task) => isTaskCurrent(service, task) && hasServed(service, task, tx.nowMs))) {
+  if (tx.hasTask(service.id, (task) => isTaskCurrent(service, task) && hasServed(service, task, tx.nowMs))) {
     return true;
   }
   const hasProblem = (task: Task): boolean => hasExited(task) && isTaskCurrent(service, task);
-  return service.waitingFor !== undefined || tasks.some(hasProblem) ? false : undefined;
+  return service.waitingFor !== undefined || tx.hasTask(service.id, hasProblem) ? false : undefined;
 }
 
 /** Returns the revision that keeps serving if the service's tasks are replaced now. */
@@ -163,7 +163,7 @@ export function following(good: GoodRevision | undefined, next: GoodRevision): G
 }
 
 /** Whether two specs differ at most in their replica count. */
-function isSameRelease(a: ServiceSpec, b: ServiceSpec): boolean {
+export function isSameRelease(a: ServiceSpec, b: ServiceSpec): boolean {
   const release = (spec: ServiceSpec): ServiceSpec => ({
     ...spec,
     mode: a.mode,
@@ -185,14 +185,14 @@ export function provenFields({ lastGood, specVersion }: Service): RevisionFields
 
 /**
  * Derives the last good revision from the old tasks of an unfinished update that has none: an older manager began the
- * update, or those tasks started only after it. Returns the service.
+ * update, or those tasks started only after it. It searches only `slots` if they are given. Returns the service.
  */
-export function recoverLastGood(tx: WriteTx, service: Service): Service {
+export function recoverLastGood(tx: WriteTx, service: Service, slots?: readonly number[]): Service {
   if (service.lastGood !== undefined || !isUpdateUnfinished(service) || isRollback(service)) {
     return service;
   }
-  const [task] = tx
-    .tasksByService(service.id)
+  const tasks = slots?.flatMap((slot) => tx.tasksBySlot(service.id, slot)) ?? tx.tasksByService(service.id);
+  const [task] = tasks
     .filter((each) => isActive(each) && isRunning(each) && !isTaskCurrent(service, each))
     .filter((each) => hasServed(service, each, tx.nowMs))
     .sort((a, b) => a.specVersion - b.specVersion);

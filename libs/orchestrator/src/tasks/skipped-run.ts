@@ -19,7 +19,10 @@ export const waitsForCompletion = ({ labels }: ServiceSpec, name: string): boole
 /** Whether a service is a job or a one-shot service whose completion another service waits for. */
 export function isMigration(tx: ReadTx, service: Service): boolean {
   return (
-    mayRunOnce(service) && tx.list('service').some(({ spec }) => waitsForCompletion(spec, service.spec.name))
+    mayRunOnce(service) &&
+    tx
+      .find('service', 'dependency', service.spec.name.toLowerCase())
+      .some(({ spec }) => waitsForCompletion(spec, service.spec.name))
   );
 }
 

@@ -23,8 +23,8 @@ export function rivalsOf(index: VolumeIndex, copy: Volume): Volume[] {
     return [];
   }
   return index
-    .copies(copy.name)
-    .filter(({ observed }) => observed?.lineage?.dataId === lineage.dataId && observed.copyId !== copyId)
+    .copiesOfData(copy.name, lineage.dataId)
+    .filter(({ observed }) => observed?.copyId !== copyId)
     .filter((other) => isSettled(other) && !(hasUsers(copy) && hasUsers(other)));
 }
 

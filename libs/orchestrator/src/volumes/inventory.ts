@@ -33,7 +33,7 @@ export interface Inventory {
 /** Reconciles volume records with the nodes' reports. Returns the nodes that may still report a missing volume. */
 export function applyInventories(tx: WriteTx, inventories: readonly Inventory[]): string[] {
   const index = new VolumeIndex(tx);
-  const byNode = Map.groupBy(tx.list('volume'), ({ nodeId }) => nodeId);
+  const byNode = new Map(inventories.map(({ nodeId }) => [nodeId, tx.find('volume', 'node', nodeId)]));
   const transfersTo = Map.groupBy(tx.list('volumeTransfer'), ({ toNodeId }) => toNodeId);
   const waiting = new Set<string>();
   for (const inventory of inventories) {

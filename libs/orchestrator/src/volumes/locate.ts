@@ -60,8 +60,9 @@ export function meetsConstraints(tx: ReadTx, service: Service, nodeId: string): 
 /** Decides where a task can find one of its volumes. docs/storage.md lists the rules. */
 export function locate(index: VolumeIndex, slotClaim: SlotClaim): Location {
   const { service, task, claim } = slotClaim;
-  const all = index.copiesFor(service, task, claim);
-  const copies = isGlobal(service) ? all.filter(({ nodeId }) => nodeId === task.nodeId) : all;
+  const copies = isGlobal(service)
+    ? copiesOnOwnNode(index, slotClaim)
+    : index.copiesFor(service, task, claim);
   const current = copies.filter(({ stale }) => stale === undefined);
   const excluded = copies.filter(({ stale }) => stale !== undefined);
   const location =
@@ -69,6 +70,12 @@ export function locate(index: VolumeIndex, slotClaim: SlotClaim): Location {
   const needed = isNodeLocal(claim) ? neededCopies(slotClaim, copies, location) : [];
   const wait = transferWait(index, slotClaim, location) ?? dataWait(index, needed) ?? location.wait;
   return wait === undefined ? { ...location, excluded } : { wait };
+}
+
+function copiesOnOwnNode(index: VolumeIndex, { service, task, claim }: SlotClaim): Volume[] {
+  return claim.isPerNode
+    ? index.copiesFor(service, task, claim).filter(({ nodeId }) => nodeId === task.nodeId)
+    : [index.copyOn(task.nodeId ?? '', claim.name) ?? []].flat();
 }
 
 /** The copies whose problems block a slot. A slot without a binding could belong to any data that is unaccounted for. */
@@ -192,7 +199,7 @@ function chooseAmongBound(
     return { required: boundToService };
   }
   // An additional replica gets a separate copy.
-  const preferred = copies.filter((copy) => !boundToService.includes(copy));
+  const preferred = copies.filter((copy) => slotsOn(copy).length === 0);
   return claim.isExternal ? { required: copies, preferred } : { preferred };
 }
 

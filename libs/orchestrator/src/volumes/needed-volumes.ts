@@ -36,7 +36,7 @@ function needsOf(tx: ReadTx, copies: readonly Volume[], sources: readonly string
 
 /** Returns the names that a prune on a node must keep. Nodes do not report anonymous volumes, so the specs add names. */
 export function neededVolumeNames(tx: ReadTx, nodeId: string): string[] {
-  const copies = tx.list('volume').filter((copy) => copy.nodeId === nodeId);
+  const copies = tx.find('volume', 'node', nodeId);
   const sources = mountedSources(tx);
   const need = needsOf(tx, copies, sources);
   const reported = copies.map(({ name }) => name);
@@ -48,8 +48,7 @@ export function neededVolumeNames(tx: ReadTx, nodeId: string): string[] {
 export function boundVolumes(tx: ReadTx, nodeId: string): { name: string; services: string[] }[] {
   const index = new VolumeIndex(tx);
   return tx
-    .list('volume')
-    .filter((copy) => copy.nodeId === nodeId)
+    .find('volume', 'node', nodeId)
     .map((copy) => ({ name: copy.name, services: boundServiceNames(index, copy) }))
     .filter(({ services }) => services.length > 0);
 }

@@ -88,8 +88,8 @@ function inheritRecord(tx: WriteTx, index: VolumeIndex, copy: Volume, reported: 
   const isSameHost = ({ nodeName }: Volume): boolean =>
     !isDataDirectory(copy.name) || nodeName === copy.nodeName || copy.observed === undefined;
   const previous = index
-    .copies(copy.name)
-    .filter(({ id, observed }) => id !== copy.id && observed?.copyId === reported.copyId)
+    .copiesById(copy.name, reported.copyId)
+    .filter(({ id }) => id !== copy.id)
     .find(
       (other) =>
         isCopyLost(tx, other) && isSameHost(other) && epochOf(other) >= (copy.pendingMark?.epoch ?? 0),
@@ -134,7 +134,7 @@ function newerState(
   if (earlier !== undefined && compareVersions(lineage, earlier) === 'older') {
     return earlier.clock;
   }
-  if (index.copies(known.name).some(({ id, observed }) => id !== known.id && observed?.copyId === copyId)) {
+  if (index.copiesById(known.name, copyId).some(({ id }) => id !== known.id)) {
     return undefined;
   }
   // A backup of this very copy can overtake its report.

@@ -32,6 +32,12 @@ export interface VolumeResult extends GroupResult {
 const hasCopyOn = (copies: readonly Volume[] | undefined, nodeId: string): boolean =>
   copies?.some((copy) => copy.nodeId === nodeId) === true;
 
+/** Like {@link hasCopyOn}, for a test of every node. */
+function holdersOf(copies: readonly Volume[]): (nodeId: string) => boolean {
+  const nodeIds = new Set(copies.map(({ nodeId }) => nodeId));
+  return (nodeId) => nodeIds.has(nodeId);
+}
+
 /** Finds a node for one task that has volumes, and binds its slot to the copies on that node. */
 export function placeWithVolumes(context: PlaceContext, task: PlacedTask): VolumeResult {
   const { index, nodes, service, demand } = context;
@@ -59,7 +65,7 @@ export function bindTask(
   const { nodeId, slot } = task;
   const node = index.tx.get('node', nodeId);
   for (const claim of claimsOf(service, task, node && identityOf(node))) {
-    const copy = index.copies(claim.name).find((each) => each.nodeId === nodeId);
+    const copy = index.copyOn(nodeId, claim.name);
     if (isBinding(claim, copy) && copy?.stale === undefined) {
       // Only a name with a node template can leave a stale binding under another name.
       const previous = claim.isPerNode && slot > 0 ? index.copiesFor(service, task, claim) : [];
@@ -74,7 +80,7 @@ export function bindTask(
 
 /** A removed service that never wrote to its copy must find the data of the other services when it returns. */
 function releaseEmptyCopies(index: VolumeIndex, name: string): void {
-  for (const copy of index.copies(name)) {
+  for (const copy of index.takeChanged(name)) {
     if (!hadData(copy) && copy.expectedDataId === undefined && index.boundServices(copy).length === 0) {
       copy.users?.forEach((user) => index.unbind(copy, user));
     }
@@ -121,7 +127,7 @@ function placeUnassigned(context: PlaceContext, task: PlacedTask, located: Locat
   if (state !== 'ready') {
     return unplaced(task, explainUnavailable(index, candidate, state));
   }
-  const result = placeAmong(context, task, located, (nodeId) => hasCopyOn(usable, nodeId));
+  const result = placeAmong(context, task, located, holdersOf(usable));
   const { explanation } = result;
   return explanation === undefined || explanation.reason.code === 'sched.volumeStale'
     ? result
@@ -203,14 +209,15 @@ function preferences(
 ): ((nodeId: string) => boolean)[] {
   const preferred = locations.flatMap((location) => location.preferred ?? []);
   const { peers, names } = sharingGroup(index, service, claims);
-  const withCopy = preferred.length === 0 ? [] : [(nodeId: string) => hasCopyOn(preferred, nodeId)];
+  const withCopy = preferred.length === 0 ? [] : [holdersOf(preferred)];
   if (peers.length === 0) {
     return withCopy;
   }
   const anchors = [...names].flatMap((name) => index.copies(name)).filter(({ stale }) => stale === undefined);
   const suitsPeers = (nodeId: string): boolean =>
     peers.every((peer) => meetsConstraints(index.tx, peer, nodeId));
-  return [(nodeId) => hasCopyOn(anchors, nodeId) && suitsPeers(nodeId), suitsPeers, ...withCopy];
+  const hasAnchor = holdersOf(anchors);
+  return [(nodeId) => hasAnchor(nodeId) && suitsPeers(nodeId), suitsPeers, ...withCopy];
 }
 
 /** The other services that must run on the same node, directly or through further volumes, and all their volumes. */

@@ -347,5 +347,5 @@ export function lostCopies(index: VolumeIndex): Volume[] {
 export function lastNodeName(tx: ReadTx, nodeId: string): string {
   return tx.get('node', nodeId) !== undefined
     ? nodeTitle(tx, nodeId)
-    : (tx.list('volume').find((copy) => copy.nodeId === nodeId)?.nodeName ?? nodeId);
+    : (tx.find('volume', 'node', nodeId)[0]?.nodeName ?? nodeId);
 }

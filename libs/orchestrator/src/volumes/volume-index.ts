@@ -14,7 +14,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 import { isAwaitingMove } from '../control/stack-move/find-move.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isActive } from '../tasks/slot.ts';
-import { claimsOf, serviceClaims, type NodeIdentity, type SlotSpec } from './claims.ts';
+import { claimsOf, type NodeIdentity, type SlotSpec } from './claims.ts';
 
 export const isSameUser = (a: VolumeUser, b: VolumeUser): boolean =>
   a.service === b.service && a.slot === b.slot;
@@ -28,14 +28,19 @@ export function isFailoverEnabled(tx: ReadTx): boolean {
   return cluster?.volumeFailover !== false && cluster?.recovery === undefined;
 }
 
+type CopyGroups = Readonly<Record<'byCopyId' | 'byDataId', ReadonlyMap<string | undefined, Volume[]>>>;
+
 /**
  * The volume records of one transaction, by name. New bindings stay in the index until {@link write}, so a plan can use
- * the scheduler's rules without changing the store. The tables are built on first use.
+ * the scheduler's rules without changing the store. Each name is read on first use.
  */
 export class VolumeIndex {
   readonly tx: ReadTx;
-  #copies: Map<string, Map<string, Volume>> | undefined;
-  #services: Map<string, Service[]> | undefined;
+  readonly #copies = new Map<string, Map<string, Volume>>();
+  readonly #groups = new Map<string, CopyGroups>();
+  readonly #services = new Map<string, readonly Service[]>();
+  /** By volume name, the nodes whose copy has changed since {@link takeChanged} returned it. */
+  readonly #changedNodes = new Map<string, Set<string>>();
   #transfers: readonly VolumeTransfer[] | undefined;
   readonly #changed = new Map<string, Volume>();
   /** Slots that were bound through this index; in a plan they have no task. */
@@ -47,13 +52,36 @@ export class VolumeIndex {
 
   /** Returns the copies of a volume, sorted by node ID. */
   copies(name: string): Volume[] {
-    const copies = [...(this.#table().get(name)?.values() ?? [])];
+    const copies = [...this.#byNode(name).values()];
     return copies.filter(({ nodeId }) => nodeId !== '').sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1));
+  }
+
+  /** Like {@link copies}, for those that were last reported with a copy ID. */
+  copiesById(name: string, copyId: string): readonly Volume[] {
+    return this.#groupsOf(name).byCopyId.get(copyId) ?? [];
+  }
+
+  /** Like {@link copies}, for those that were last reported with a data ID. */
+  copiesOfData(name: string, dataId: string): readonly Volume[] {
+    return this.#groupsOf(name).byDataId.get(dataId) ?? [];
+  }
+
+  copyOn(nodeId: string, name: string): Volume | undefined {
+    return nodeId === '' ? undefined : this.#byNode(name).get(nodeId);
+  }
+
+  /** Returns the copies of a volume that have changed since the last call. The first call returns all. */
+  takeChanged(name: string): Volume[] {
+    const nodeIds = this.#changedNodes.get(name);
+    this.#changedNodes.set(name, new Set());
+    return nodeIds === undefined
+      ? this.copies(name)
+      : [...nodeIds].flatMap((id) => this.copyOn(id, name) ?? []);
   }
 
   /** Whether a name has any record, including the marker that no node has it. */
   isKnown(name: string): boolean {
-    return this.#table().has(name);
+    return this.#byNode(name).size > 0;
   }
 
   /** Returns the copies that a claim can refer to. A name with a node template expands differently on each node. */
@@ -61,7 +89,9 @@ export class VolumeIndex {
     if (!claim.isPerNode) {
       return this.copies(claim.name);
     }
-    const all = [...this.#table().values()].flatMap((byNode) => [...byNode.values()]);
+    const stored = this.tx.find('volume', 'user', service.spec.name);
+    const names = new Set([...stored, ...this.#changed.values()].map(({ name }) => name));
+    const all = [...names].flatMap((name) => [...this.#byNode(name).values()]);
     return all.filter(
       (copy) =>
         copy.users?.some((user) => user.service === service.spec.name) === true &&
@@ -73,20 +103,9 @@ export class VolumeIndex {
 
   /** The services that mount a volume in their first slot. */
   servicesOf(name: string): readonly Service[] {
-    if (this.#services === undefined) {
-      this.#services = new Map();
-      for (const service of this.tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true)) {
-        const good = service.lastGood === undefined ? [] : serviceClaims({ ...service, ...service.lastGood });
-        for (const claim of [...serviceClaims(service), ...good]) {
-          const services = this.#services.get(claim.name) ?? [];
-          if (services.at(-1) !== service) {
-            services.push(service);
-          }
-          this.#services.set(claim.name, services);
-        }
-      }
-    }
-    return this.#services.get(name) ?? [];
+    const services = this.#services.get(name) ?? this.tx.find('service', 'volume', name);
+    this.#services.set(name, services);
+    return services;
   }
 
   /** The services that are bound to a copy and still mount it. */
@@ -128,7 +147,7 @@ export class VolumeIndex {
   bind(service: Service, slot: number, { name, nodeId }: Pick<Volume, 'name' | 'nodeId'>): void {
     const user = { service: service.spec.name, slot };
     this.#boundSlots.add(`${service.id}/${String(slot)}`);
-    const target = this.#table().get(name)?.get(nodeId) ?? this.#newCopy(name, nodeId);
+    const target = this.#byNode(name).get(nodeId) ?? this.#newCopy(name, nodeId);
     if (!hasUser(target, user)) {
       // The slot replaces one that no longer exists. Otherwise a scale-up would bind both to this copy.
       const users = target.users ?? [];
@@ -144,7 +163,7 @@ export class VolumeIndex {
   }
 
   unbind(copy: Volume, user: VolumeUser): void {
-    const current = this.#table().get(copy.name)?.get(copy.nodeId) ?? copy;
+    const current = this.#byNode(copy.name).get(copy.nodeId) ?? copy;
     this.#set({ ...current, users: (current.users ?? []).filter((each) => !isSameUser(each, user)) });
   }
 
@@ -170,20 +189,30 @@ export class VolumeIndex {
   }
 
   #set(copy: Volume): void {
-    insert(this.#table(), copy);
+    this.#byNode(copy.name).set(copy.nodeId, copy);
+    this.#groups.delete(copy.name);
     this.#changed.set(copy.id, copy);
+    this.#changedNodes.get(copy.name)?.add(copy.nodeId);
   }
 
-  #table(): Map<string, Map<string, Volume>> {
-    if (this.#copies === undefined) {
-      const table = new Map<string, Map<string, Volume>>();
-      this.tx.list('volume').forEach((copy) => insert(table, copy));
-      this.#copies = table;
+  #groupsOf(name: string): CopyGroups {
+    let groups = this.#groups.get(name);
+    if (groups === undefined) {
+      const copies = this.copies(name);
+      groups = {
+        byCopyId: Map.groupBy(copies, ({ observed }) => observed?.copyId),
+        byDataId: Map.groupBy(copies, ({ observed }) => observed?.lineage?.dataId),
+      };
+      this.#groups.set(name, groups);
     }
-    return this.#copies;
+    return groups;
   }
-}
 
-function insert(table: Map<string, Map<string, Volume>>, copy: Volume): void {
-  table.set(copy.name, (table.get(copy.name) ?? new Map<string, Volume>()).set(copy.nodeId, copy));
+  #byNode(name: string): Map<string, Volume> {
+    const copies =
+      this.#copies.get(name) ??
+      new Map(this.tx.find('volume', 'name', name).map((copy) => [copy.nodeId, copy]));
+    this.#copies.set(name, copies);
+    return copies;
+  }
 }

@@ -74,13 +74,18 @@ export class SimAgent {
     const { process, random, dial, nowMs } = this.#options;
     this.isPoweredOff = false;
     process.start();
+    const endpointIds = new Set<string>();
     this.#worker = new Worker({
       ...this.#engineAndProxy(),
       networks: {
-        setClusterState: ({ networks, endpoints }) => {
+        updateCluster: ({ topology, isComplete, endpoints }) => {
+          if (isComplete) {
+            endpointIds.clear();
+          }
+          endpoints.forEach((endpoint, id) => endpointIds[endpoint === undefined ? 'delete' : 'add'](id));
           this.#options.onNetworks({
-            networks: new Set(networks.map(({ id }) => id)),
-            endpoints: new Set(endpoints.map(({ id }) => id)),
+            networks: new Set(topology.networks.map(({ id }) => id)),
+            endpoints: new Set(endpointIds),
           });
           return new Promise((resolve) => process.post(1 + random.nextInt(20), resolve));
         },

@@ -306,5 +306,5 @@ export function addressOf(host: number): string {
 /** Controllers on `FastTime` write these kinds. The control loops would repair their times as those of a wrong clock. */
 function withoutFastTimes<T extends ReadTx>(tx: T): T {
   const list: ReadTx['list'] = (kind) => (kind === 'cluster' || kind === 'certificate' ? [] : tx.list(kind));
-  return withOverrides(tx, { list } as Partial<T>);
+  return withOverrides(tx, { list, find: tx.find.bind(tx) } as Partial<T>);
 }

@@ -1,5 +1,6 @@
 import { isTerminalState, type Service, type Task } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
+import { findByScan } from '@skep/store/testing';
 import { AgentMessage, ManagerMessage, decodeFrame, encodeFrame } from '@skep/wire';
 
 import type { Plant } from '../core/plants.ts';
@@ -10,8 +11,9 @@ export function plantedTx(plant: Plant | undefined, tx: WriteTx): WriteTx {
   return changes === undefined ? tx : withOverrides(tx, changes);
 }
 
-/** A transaction with some of its methods replaced. */
-export function withOverrides<T extends ReadTx>(tx: T, changes: Partial<T>): T {
+/** A transaction with some of its methods replaced. Lookups by index follow a replaced `list`. */
+export function withOverrides<T extends ReadTx>(tx: T, overrides: Partial<T>): T {
+  const changes: Partial<T> = { find: overrides.list && findByScan(overrides.list), ...overrides };
   return new Proxy(tx, {
     get: (target, name) => {
       const override = changes[name as keyof T];

@@ -62,7 +62,7 @@ export function resolveDeployment(tx: ReadTx, ref: string): Deployment {
     return exact;
   }
   const service = tx.byName('service', ref);
-  const members = tx.list('service').filter(({ spec }) => spec.labels?.[STACK_LABEL] === ref);
+  const members = tx.find('service', 'stack', ref);
   const [latest] = deploymentsOf(tx, { kind: 'stack', name: ref });
   const ofStack =
     latest !== undefined && latest.revision === undefined ? latest : currentDeployment(tx, ref, members);

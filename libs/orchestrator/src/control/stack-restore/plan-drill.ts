@@ -167,4 +167,4 @@ function scratchMount(
 }
 
 const isShared = (tx: ReadTx, volume: string): boolean =>
-  tx.list('volume').some(({ name, observed }) => name === volume && observed?.storage === 'network');
+  tx.find('volume', 'name', volume).some(({ observed }) => observed?.storage === 'network');

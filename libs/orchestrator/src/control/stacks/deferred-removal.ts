@@ -62,7 +62,7 @@ export function servicesToDefer(
       jobIteration === undefined &&
       stopped === undefined &&
       !runsOncePerSlot(spec) &&
-      tx.tasksByService(id).some(({ startedAtMs }) => startedAtMs !== undefined),
+      tx.hasTask(id, ({ startedAtMs }) => startedAtMs !== undefined),
   );
   const evicted = evictedForCapacity(tx, serving, rollouts);
   return serving.filter((service) => !evicted.includes(service));

@@ -1,11 +1,11 @@
 import { defined } from '@skep/kernel';
-import { STACK_LABEL, type Config, type Network, type Secret, type Service } from '@skep/model';
+import type { Config, Network, Secret, Service } from '@skep/model';
 import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import { removeNetwork } from '../network.ts';
 import { liveTasksUsing, originalNameOf } from '../payload-versions.ts';
 import { removePayload } from '../payload.ts';
-import { retainedObjectIds } from '../retained-objects.ts';
+import { isRetained } from '../retained-objects.ts';
 import { removeService } from '../service.ts';
 import { currentReleases, isCompletionDue } from './stack-releases.ts';
 import type { StackChange } from './stack-service.ts';
@@ -14,13 +14,12 @@ export function objectsOfStack(
   tx: ReadTx,
   name: string,
 ): { services: Service[]; networks: Network[]; secrets: Secret[]; configs: Config[] } {
-  const isOwn = ({ spec, pendingDelete }: Service | Network | Secret | Config): boolean =>
-    spec.labels?.[STACK_LABEL] === name && pendingDelete !== true;
+  const isLive = ({ pendingDelete }: Service | Network | Secret | Config): boolean => pendingDelete !== true;
   return {
-    services: tx.list('service').filter(isOwn),
-    networks: tx.list('network').filter(isOwn),
-    secrets: tx.list('secret').filter(isOwn),
-    configs: tx.list('config').filter(isOwn),
+    services: tx.find('service', 'stack', name).filter(isLive),
+    networks: tx.find('network', 'stack', name).filter(isLive),
+    secrets: tx.find('secret', 'stack', name).filter(isLive),
+    configs: tx.find('config', 'stack', name).filter(isLive),
   };
 }
 
@@ -47,11 +46,9 @@ export function* prune(
     }
   }
   yield* remove('service', owned.services);
-  const retained = isRemoval ? new Set() : retainedObjectIds(tx);
   const isRemovable =
     (kind: 'secret' | 'config') =>
     (payload: Secret | Config): boolean => {
-      // The checks below scan all services and tasks, so skip them when they cannot matter.
       if (isRemoval || keptIds.has(payload.id)) {
         return true;
       }
@@ -59,13 +56,13 @@ export function* prune(
       // Removing a current version that is in use fails below, with an error that names the service.
       return isInUse
         ? originalNameOf(payload) === undefined
-        : !retained.has(payload.id) && liveTasksUsing(tx, kind, payload.id).length === 0;
+        : !isRetained(tx, payload.id) && liveTasksUsing(tx, kind, payload.id).length === 0;
     };
   yield* remove('secret', owned.secrets.filter(isRemovable('secret')));
   yield* remove('config', owned.configs.filter(isRemovable('config')));
   yield* remove(
     'network',
-    owned.networks.filter(({ id }) => !retained.has(id)),
+    owned.networks.filter(({ id }) => isRemoval || !isRetained(tx, id)),
   );
 }
 

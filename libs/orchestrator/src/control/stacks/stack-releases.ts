@@ -1,7 +1,6 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
   FILE_DIGEST_LABEL,
-  STACK_LABEL,
   type Deployment,
   type GoodStackRevision,
   type QuotaUsage,
@@ -51,13 +50,8 @@ export function failureToRollBack(tx: ReadTx, stack: Stack): Deployment | undefi
 
 function servicesOf(tx: ReadTx, { name, releases }: Stack): Service[] {
   return tx
-    .list('service')
-    .filter(
-      ({ id, spec, pendingDelete }) =>
-        spec.labels?.[STACK_LABEL] === name &&
-        pendingDelete !== true &&
-        releases?.deferredIds?.includes(id) !== true,
-    )
+    .find('service', 'stack', name)
+    .filter(({ id, pendingDelete }) => pendingDelete !== true && releases?.deferredIds?.includes(id) !== true)
     .sort((a, b) => (a.spec.name < b.spec.name ? -1 : 1));
 }
 
