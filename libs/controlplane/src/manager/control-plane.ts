@@ -94,7 +94,6 @@ class Manager implements ControlPlane {
         origin,
         admission: 'named',
         keyEncryptionKey,
-        threadUrl: options.raftThreadUrl,
         tickMs: options.raftTickMs,
       }),
     );

@@ -12,7 +12,6 @@ import type { CommittedBatch } from '../../consensus/driver/raft-handle.ts';
 import { objectIds } from '../../consensus/state/object-ids.ts';
 import { Replica, type ReplicationPort } from '../../consensus/state/replica.ts';
 import { BridgedChannels } from '../../transport/bridge/bridged-channel.ts';
-import { EventLoopMeter } from './event-loop-meter.ts';
 
 /** The commit latency: one disk write for all pending proposals. */
 const COMMIT_MS = 2;
@@ -69,7 +68,6 @@ const clock: Clock = { nowMs: () => Date.now(), monotonicMs: () => performance.n
 
 /** A leader's control plane on one thread, without a disk: replica, loops, dispatcher and channels. */
 export class BenchCore {
-  readonly meter = new EventLoopMeter();
   readonly replica: Replica;
   readonly dispatcher: Dispatcher;
   readonly newId = objectIds();
@@ -77,7 +75,7 @@ export class BenchCore {
   readonly #channels: BridgedChannels;
 
   constructor(port: MessagePort) {
-    const timers = this.meter.timers(processTimers);
+    const timers = processTimers;
     const log = pino({ level: process.env['SKEP_TEST_LOG'] ?? 'silent' });
     this.replica = new Replica({
       raft: new FakeRaft(timers),
@@ -116,9 +114,6 @@ export class BenchCore {
         managerIds(store.view());
       }
     });
-    port.on('message', () => {
-      this.meter.touch();
-    });
     this.#channels = new BridgedChannels(log);
     this.#channels.on('/session', (channel) => {
       this.dispatcher.accept(channel);
@@ -143,7 +138,6 @@ export class BenchCore {
 
   /** Runs an update as an API request would. */
   async change<T>(fn: (tx: WriteTx) => T): Promise<T> {
-    this.meter.touch();
     const context = {
       actor: { name: 'bench', from: 'bench', via: 'system' },
       requestId: this.newId(),

@@ -6,20 +6,7 @@ import { createCluster } from '@skep/orchestrator/control/cluster';
 import { createService } from '@skep/orchestrator/control/service';
 
 import { BenchCore } from './bench-core.ts';
-import { threadCpuMs } from './event-loop-meter.ts';
 import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';
-
-export interface Step {
-  readonly step: string;
-  /** Excludes the steady-state CPU time for the same duration. */
-  readonly cpuMs: number;
-  readonly wallMs: number;
-  readonly sentBytes: number;
-  readonly sentFrames: number;
-  /** The longest event loop iteration, in CPU time. */
-  readonly longestTurnMs: number;
-  readonly entries: number;
-}
 
 /** Polls until a condition holds. The condition must be cheap, because it runs on the measured thread. */
 export async function until(condition: () => boolean, what: string): Promise<void> {
@@ -55,14 +42,11 @@ class RunningCount {
   }
 }
 
-/** One benchmark run: a manager, its agents, and the measurements of each step. */
+/** One benchmark run: a manager and its simulated agents. */
 export class BenchRun {
   readonly core: BenchCore;
   readonly nodeIds: readonly string[];
-  readonly steps: Step[] = [];
-  /** The steady-state CPU utilization. */
-  steadyShare = 0;
-  readonly #tally = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT * 4));
+  readonly #tally = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT * 2));
   readonly #fleet: Worker;
   readonly #running: RunningCount;
 
@@ -121,34 +105,6 @@ export class BenchRun {
   async end(): Promise<void> {
     this.core.stop();
     await this.#fleet.terminate();
-  }
-
-  async step(name: string, work: () => Promise<void>): Promise<Step> {
-    const { core } = this;
-    const count = (what: 'bytes' | 'frames'): number => this.#tally[TALLY[what]] ?? 0;
-    core.meter.take();
-    const before = {
-      cpuMs: threadCpuMs(),
-      wallMs: performance.now(),
-      bytes: count('bytes'),
-      frames: count('frames'),
-      entries: core.replica.appliedRev,
-    };
-    await work();
-    const wallMs = performance.now() - before.wallMs;
-    const done = {
-      step: name,
-      cpuMs: Math.max(0, threadCpuMs() - before.cpuMs - wallMs * this.steadyShare),
-      wallMs,
-      sentBytes: count('bytes') - before.bytes,
-      sentFrames: count('frames') - before.frames,
-      longestTurnMs: core.meter.take(),
-      entries: core.replica.appliedRev - before.entries,
-    };
-    this.steps.push(done);
-    const facts = Object.values(done).map((fact) => (typeof fact === 'number' ? Math.round(fact) : fact));
-    process.stderr.write(`  ${facts.join(' ')}\n`);
-    return done;
   }
 
   /** Returns the number of running tasks with the service's current spec version. */

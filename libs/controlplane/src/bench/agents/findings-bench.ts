@@ -6,7 +6,7 @@ import { createService } from '@skep/orchestrator/control/service';
 import { HealthMonitor } from '../../features/health/health-monitor.ts';
 import { evaluateConditions } from '../../features/notifications/conditions.ts';
 import { BenchRun, until } from './bench-run.ts';
-import { threadCpuMs } from './event-loop-meter.ts';
+import { threadCpuMs } from './thread-cpu.ts';
 
 /** Measures the checks and the alert conditions on a leader with simulated agents. */
 const flags = benchOptions() as { readonly json: boolean; readonly seconds: number };

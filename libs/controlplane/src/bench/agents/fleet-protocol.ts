@@ -9,9 +9,10 @@ export interface FleetData {
 }
 
 /** Indexes into the tally. */
-export const TALLY = { frames: 0, bytes: 1, welcomed: 2, reports: 3 } as const;
+export const TALLY = { welcomed: 0, reports: 1 } as const;
 
-export type FleetCommand =
-  | { readonly op: 'connect' | 'lose'; readonly from: number; readonly to: number }
-  /** Makes one running task on the node exit. */
-  | { readonly op: 'fail'; readonly node: number };
+export interface FleetCommand {
+  readonly op: 'connect';
+  readonly from: number;
+  readonly to: number;
+}

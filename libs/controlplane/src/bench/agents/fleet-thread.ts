@@ -53,8 +53,6 @@ function connect(agent: SimulatedAgent): void {
 
 channels.on('message', (command: ChannelCommand) => {
   if (command.op === 'send') {
-    tally[TALLY.frames] = (tally[TALLY.frames] ?? 0) + 1;
-    tally[TALLY.bytes] = (tally[TALLY.bytes] ?? 0) + command.data.byteLength;
     const channel = byChannel.get(command.id);
     channel?.sent.add(command.data.byteLength);
     channel?.agent.receive(command.id, command.data);
@@ -69,16 +67,5 @@ channels.on('message', (command: ChannelCommand) => {
 });
 
 parentPort?.on('message', (order: FleetCommand) => {
-  if (order.op === 'fail') {
-    agents[order.node]?.failOne();
-    return;
-  }
-  for (const agent of agents.slice(order.from, order.to)) {
-    if (order.op === 'connect') {
-      connect(agent);
-    } else {
-      // Simulates a power failure, which does not close the connection.
-      agent.turnOff();
-    }
-  }
+  agents.slice(order.from, order.to).forEach(connect);
 });

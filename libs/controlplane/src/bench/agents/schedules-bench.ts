@@ -4,6 +4,7 @@ import { SCHEDULE_LABELS, type ServiceSpec } from '@skep/model';
 import { createService, updateService } from '@skep/orchestrator/control/service';
 
 import { BenchRun, until } from './bench-run.ts';
+import { threadCpuMs } from './thread-cpu.ts';
 
 /** Measures a leader with many scheduled jobs: its CPU usage between ticks, and the start latency when all are due at once. */
 const flags = benchOptions() as {
@@ -66,13 +67,13 @@ run.order({ op: 'connect', from: 0, to: AGENTS });
 await until(() => run.welcomed === AGENTS, 'the agents to connect');
 await setAll('0 0 29 2 *');
 await sleep(1000);
-const idle = await run.step('idle', () => sleep(flags.seconds * 1000));
+const before = { cpuMs: threadCpuMs(), wallMs: performance.now() };
+await sleep(flags.seconds * 1000);
+const idle = { cpuMs: threadCpuMs() - before.cpuMs, wallMs: performance.now() - before.wallMs };
 // Changes the schedules just after a tick, so that all jobs have the same first one.
 await sleep(INTERVAL_S * 1000 - (Date.now() % (INTERVAL_S * 1000)));
 await setAll(`*/${String(INTERVAL_S)} * * * * *`);
-await run.step('ticks', () =>
-  until(() => latenciesMs.length >= TICKS * flags.schedules, 'all runs to start'),
-);
+await until(() => latenciesMs.length >= TICKS * flags.schedules, 'all runs to start');
 await run.end();
 
 const sorted = latenciesMs.toSorted((a, b) => a - b);

@@ -71,11 +71,11 @@ export class SimulatedAgent {
     if (channel !== this.#channel) {
       return false;
     }
-    this.turnOff();
+    this.#turnOff();
     return true;
   }
 
-  turnOff(): void {
+  #turnOff(): void {
     this.#channel = undefined;
     clearInterval(this.#heartbeat);
     clearInterval(this.#measuring);
@@ -84,14 +84,6 @@ export class SimulatedAgent {
     this.#inFlight = undefined;
     this.#waiting.clear();
     this.#tasks.clear();
-  }
-
-  /** Fails one running task. */
-  failOne(): void {
-    const [running] = [...this.#tasks].filter(([, { state }]) => state === 'running');
-    if (running !== undefined) {
-      this.#report(running[0], 'failed');
-    }
   }
 
   receive(channel: number, frame: Uint8Array): void {

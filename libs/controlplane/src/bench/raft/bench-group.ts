@@ -7,6 +7,7 @@ import { reservePort } from '@skep/kernel/testing';
 
 import type { RaftStartOptions, RaftStatus } from '../../consensus/driver/raft-handle.ts';
 import { TestAuthority } from '../../testing/test-group.ts';
+import type { BareMemberOptions } from './bare-member.ts';
 
 /** Sends a command to a child process and waits for its response. Calls must not overlap. */
 export async function callChild<T>(child: ChildProcess, command: object): Promise<T> {
@@ -82,6 +83,22 @@ export async function startSkep(
     const status = await statusOf(members[0] as BenchMember);
     return status.members.length === 3 && status.members.every((member) => member.role === 'voter');
   });
+  return members;
+}
+
+/** Starts the three processes of `bare-member.ts`. The leader is the first. */
+export async function startBare(folder: string): Promise<readonly BenchMember[]> {
+  const members: BenchMember[] = [];
+  for (let i = 1; i <= 3; i += 1) {
+    const options: BareMemberOptions = {
+      path: join(folder, `bare-${String(i)}`),
+      port: await reservePort(),
+      followerPorts: i === 3 ? members.map(({ clientPort }) => clientPort) : [],
+    };
+    const child = fork(new URL('./bare-member.ts', import.meta.url));
+    await callChild(child, options);
+    members.unshift({ process: child, clientPort: options.port });
+  }
   return members;
 }
 

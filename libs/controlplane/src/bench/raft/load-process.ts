@@ -1,9 +1,9 @@
 import { etcdTarget } from './etcd-target.ts';
 import { memberTarget, runLoad, type LoadRun } from './wire-load.ts';
 
-/** A command for the load generator process. The same program drives both systems. */
+/** A command for the load generator process. The same program drives all systems. */
 export interface LoadCommand extends LoadRun {
-  readonly system: 'skep' | 'etcd';
+  readonly system: 'skep' | 'etcd' | 'bare';
   readonly port: number;
 }
 

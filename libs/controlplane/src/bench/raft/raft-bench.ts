@@ -9,6 +9,7 @@ import {
   callChild,
   etcdLeader,
   killMembers,
+  startBare,
   startEtcd,
   startSkep,
   statusOf,
@@ -20,7 +21,8 @@ import type { LoadResult, LoadRun } from './wire-load.ts';
 
 /**
  * Measures the throughput of durable writes and linearizable reads on three local members, and the failover time after
- * the leader is killed. If etcd is installed, the same load runs against three etcd members.
+ * the leader is killed. If etcd is installed, the same load runs against three etcd members. The writes of one
+ * client also run against a minimal program, `bare-member.ts`.
  */
 const RUNS = [
   { kind: 'write', clients: 1 },
@@ -82,11 +84,12 @@ async function load(
 /** Alternates between the systems, so that background load affects both equally. */
 async function compare(contenders: readonly Contender[]): Promise<void> {
   for (const item of contenders) {
-    await load(item, WARM_UP);
+    await load(item, item.system === 'bare' ? { ...WARM_UP, clients: 1 } : WARM_UP);
   }
   for (const { kind, clients: count } of RUNS) {
     const clients = count === 1 ? 1 : count * scale;
-    const results = new Map(contenders.map((item): [Contender, LoadResult[]] => [item, []]));
+    const able = contenders.filter(({ system }) => system !== 'bare' || (kind === 'write' && clients === 1));
+    const results = new Map(able.map((item): [Contender, LoadResult[]] => [item, []]));
     for (let round = 0; round < rounds; round += 1) {
       for (const [item, samples] of results) {
         samples.push(await load(item, { kind, clients, seconds: flags.seconds }));
@@ -189,6 +192,11 @@ async function openEtcd(folder: string): Promise<Contender | undefined> {
   return contender('etcd', members, leader as unknown as BenchMember);
 }
 
+async function openBare(folder: string): Promise<Contender> {
+  const members = await startBare(folder);
+  return contender('bare', members, members[0] as BenchMember);
+}
+
 function ratios(skep: Figures, etcd: Figures): Record<string, number> {
   return Object.fromEntries(
     Object.entries(skep).map(([name, { perSecond }]) => [
@@ -199,9 +207,9 @@ function ratios(skep: Figures, etcd: Figures): Record<string, number> {
 }
 
 const GOALS: Readonly<Record<string, string>> = {
-  'write 1': '1x',
-  'write 64': '3x',
-  'write 1000': '8x',
+  'write 1': '1.2x',
+  'write 64': '4x',
+  'write 1000': '10x',
   'read 64': '8x',
   'read 1000': '8x',
 };
@@ -221,6 +229,16 @@ function tableOf(skep: Figures, etcd: Figures | undefined): BenchFigure[] {
   });
 }
 
+/** Leaves Skep's members running, for the elections. */
+async function runContenders(folder: string): Promise<Record<LoadCommand['system'], Contender | undefined>> {
+  const skep = flags.only === 'etcd' ? undefined : await openSkep(join(folder, 'skep'));
+  const etcd = flags.only === 'skep' ? undefined : await openEtcd(join(folder, 'etcd'));
+  const bare = flags.only === undefined ? await openBare(folder) : undefined;
+  await compare([skep, etcd, bare].filter((item) => item !== undefined));
+  await killMembers([...(etcd?.members ?? []), ...(bare?.members ?? [])]);
+  return { skep, etcd, bare };
+}
+
 async function main(): Promise<void> {
   const folder = mkdtempSync(join(flags.folder, 'skep-raft-bench-'));
   try {
@@ -228,10 +246,7 @@ async function main(): Promise<void> {
       await soak(join(folder, 'soak'), flags.soak);
       return;
     }
-    const skep = flags.only === 'etcd' ? undefined : await openSkep(join(folder, 'skep'));
-    const etcd = flags.only === 'skep' ? undefined : await openEtcd(join(folder, 'etcd'));
-    await compare([skep, etcd].filter((item) => item !== undefined));
-    await killMembers(etcd?.members ?? []);
+    const { skep, etcd, bare } = await runContenders(folder);
     const electionsMs = skep && (await closeSkep(skep));
     const ratio = skep === undefined || etcd === undefined ? undefined : ratios(skep.figures, etcd.figures);
     if (electionsMs !== undefined) {
@@ -243,7 +258,7 @@ async function main(): Promise<void> {
     if (flags.json) {
       const table = skep && tableOf(skep.figures, etcd?.figures);
       process.stdout.write(
-        `${JSON.stringify({ skep: skep?.figures, etcd: etcd?.figures, ratio, electionsMs, table })}\n`,
+        `${JSON.stringify({ skep: skep?.figures, etcd: etcd?.figures, bare: bare?.figures, ratio, electionsMs, table })}\n`,
       );
     }
   } finally {

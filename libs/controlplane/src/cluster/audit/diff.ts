@@ -11,7 +11,7 @@ const CHANGES_MAX = 200;
 
 /** Paths whose values appear in audit entries. Others, such as the environment and commands, may contain secrets. */
 const SAFE_PATHS =
-  /^(?:task\.container\.image|mode\.\w+|name|deployerPermissions|volumeFailover|failover\.\w+|restrictLoopback|publishIpv6|portReadiness|startFirst|pinDigests|addressPools|subnetPrefixLength|reservedPorts|portTakeoverDelayMs|strictNodeAddresses|maskSensitiveValues|requireSecondFactor|encryptNetworks|networkKeyIntervalMs|logDriver\.(?:name|options\.max-(?:size|file))|logRetention\.\w+|systemReserved\.\w+|alertThresholds\.\w+|update\..*|rollback\..*|endpoint\.ports.*)$/;
+  /^(?:task\.container\.image|mode\.\w+|name|deployerPermissions|volumeFailover|failover\.\w+|restrictLoopback|publishIpv6|portReadiness|startFirst|pinDigests|addressPools|subnetPrefixLength|reservedPorts|portTakeoverDelayMs|historyRetentionMs|strictNodeAddresses|maskSensitiveValues|requireSecondFactor|encryptNetworks|networkKeyIntervalMs|logDriver\.(?:name|options\.max-(?:size|file))|logRetention\.\w+|systemReserved\.\w+|alertThresholds\.\w+|update\..*|rollback\..*|endpoint\.ports.*)$/;
 
 /**
  * Returns the fields that differ between two JSON values, by path. Lists of objects are compared entry by entry, and

@@ -2,17 +2,16 @@ import type { Clock, Timers } from '@skep/kernel';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import type { ReadsState } from '../../consensus/state/state-access.ts';
+import { AssignmentFeeds, type AssignmentFeed } from './assignments/assignment-feed.ts';
+import type { ChangedObject } from './assignments/assignment-view.ts';
 import { ChangeCache } from './assignments/change-cache.ts';
+import { isDeferrable } from './assignments/deferrable-changes.ts';
 import { NetworkIndex, assignmentView, indexEvent } from './assignments/network-index.ts';
 import { SubscriberIndex } from './assignments/subscriber-index.ts';
 import { retargetedTasks } from './assignments/task-traffic.ts';
-import { reachOf, networkIdsOf } from './assignments/wire-objects.ts';
+import { ROUTED, reachOf, networkIdsOf } from './assignments/wire-objects.ts';
+import { FlushScheduler } from './flush-scheduler.ts';
 import type { AgentSession } from './session/agent-session.ts';
-
-/** The minimum interval between flushes under load. */
-const FLUSH_INTERVAL_MS = 8;
-/** A flush yields to the event loop after this time, and then continues with the remaining sessions. */
-const FLUSH_SLICE_MS = 10;
 
 interface Ports extends ReadsState {
   readonly clock: Clock;
@@ -25,13 +24,16 @@ export class AssignmentPublisher {
   readonly #indexes = { members: new NetworkIndex(), services: new NetworkIndex() };
   readonly #subscribers = new SubscriberIndex<AgentSession>();
   readonly #shared = new ChangeCache();
-  /** Sessions with pending changes, oldest first. */
-  readonly #pending = new Set<AgentSession>();
-  #cancelFlush: (() => void) | undefined;
-  #lastFlushMs = 0;
+  readonly #feeds = new AssignmentFeeds();
+  readonly #scheduler: FlushScheduler<AgentSession>;
 
   constructor(ports: Ports) {
     this.#ports = ports;
+    this.#scheduler = new FlushScheduler({
+      ...ports,
+      flush: (sessions) => this.#flush(sessions),
+      drained: () => this.#shared.clear(),
+    });
   }
 
   /** Rebuilds the indexes from the store, after an election or a snapshot restore. */
@@ -39,6 +41,7 @@ export class AssignmentPublisher {
     const { members, services } = this.#indexes;
     members.clear();
     services.clear();
+    this.#feeds.clear();
     this.#ports.view((tx) => {
       for (const member of [...tx.list('task'), ...tx.list('attachment')]) {
         members.set(member.id, networkIdsOf(member));
@@ -50,76 +53,79 @@ export class AssignmentPublisher {
   sendComplete(session: AgentSession): void {
     session.requestComplete();
     this.#subscribers.upsert(session);
-    this.#scheduleFlush(session);
+    this.#scheduler.schedule(session);
   }
 
   remove(session: AgentSession): void {
     this.#subscribers.remove(session);
-    this.#pending.delete(session);
+    this.#scheduler.remove(session);
   }
 
   /** Called when the send buffer of a session has drained. */
   unblocked(session: AgentSession): void {
     session.unblock();
-    this.#scheduleFlush(session);
+    this.#scheduler.schedule(session);
   }
 
   /** Queues the changes of an applied entry for the affected sessions. */
   applied(tx: ReadTx, events: readonly StoreEvent[]): void {
-    for (const event of events) {
+    const hadRoutes = this.#hasRoutes();
+    const indexed = events.flatMap((event) => {
       const changed = indexEvent(this.#indexes, event);
-      if (changed === undefined) {
-        continue;
-      }
+      return changed === undefined ? [] : [{ event, changed }];
+    });
+    const [urgent, deferrable]: [ChangedObject[], ChangedObject[]] = [[], []];
+    for (const { event, changed } of indexed) {
       const networkIds = [...(changed.formerNetworkIds ?? []), ...this.#indexes.members.networksOf(event.id)];
       const changes = [changed, ...retargetedTasks(tx, event)];
+      const isUrgent = !isDeferrable(tx, event);
+      const ownerId = event.kind === 'task' ? event.old?.nodeId : undefined;
       for (const session of this.#subscribers.affectedBy(tx, event, networkIds)) {
-        changes.forEach((change) => session.enqueue(change));
-        this.#scheduleFlush(session);
+        this.#enqueue(session, changes, isUrgent || session.nodeId === ownerId);
+      }
+      changes.forEach((change) => (isUrgent ? urgent : deferrable).push(change));
+    }
+    const view = assignmentView(tx, this.#indexes, new ChangeCache());
+    const urgentFeeds = this.#feeds.apply(view, urgent);
+    const changedFeeds = [...urgentFeeds, ...this.#feeds.apply(view, deferrable)];
+    // The first domain starts the proxies, and the last one stops them.
+    const isProxyToggled = this.#hasRoutes() !== hadRoutes;
+    for (const session of changedFeeds.length > 0 || isProxyToggled ? this.#subscribers.all() : []) {
+      const isRead = (feed: AssignmentFeed): boolean => feed === session.feed;
+      if (isProxyToggled || changedFeeds.some(isRead)) {
+        this.#enqueue(session, [], isProxyToggled || urgentFeeds.some(isRead));
       }
     }
   }
 
   stop(): void {
-    this.#cancelFlush?.();
-    this.#cancelFlush = undefined;
-    this.#pending.clear();
+    this.#scheduler.stop();
+    this.#feeds.clear();
   }
 
-  #scheduleFlush(session: AgentSession): void {
-    this.#pending.add(session);
-    if (this.#cancelFlush === undefined) {
-      const idleMs = this.#ports.clock.monotonicMs() - this.#lastFlushMs;
-      this.#flushAfter(Math.max(0, FLUSH_INTERVAL_MS - idleMs));
+  #hasRoutes(): boolean {
+    const [serviceId] = this.#indexes.services.idsOn(ROUTED);
+    return serviceId !== undefined;
+  }
+
+  #enqueue(session: AgentSession, changes: readonly ChangedObject[], isUrgent: boolean): void {
+    changes.forEach((change) => session.enqueue(change));
+    if (isUrgent) {
+      this.#scheduler.schedule(session);
+    } else {
+      this.#scheduler.defer(session);
     }
   }
 
-  #flushAfter(delayMs: number): void {
-    this.#cancelFlush = this.#ports.timers.after(delayMs, () => {
-      this.#cancelFlush = undefined;
-      this.#flush();
-    });
-  }
-
-  #flush(): void {
-    const { clock } = this.#ports;
-    const startMs = clock.monotonicMs();
-    this.#lastFlushMs = startMs;
+  #flush(sessions: Iterable<AgentSession>): void {
     this.#ports.view((tx) => {
       const view = assignmentView(tx, this.#indexes, this.#shared);
-      for (const session of this.#pending) {
-        this.#pending.delete(session);
-        session.flush(view);
-        this.#subscribers.upsert(session);
-        if (clock.monotonicMs() - startMs >= FLUSH_SLICE_MS) {
-          break;
+      for (const session of sessions) {
+        if (!session.flush(view, this.#feeds)) {
+          this.#scheduler.schedule(session);
         }
+        this.#subscribers.upsert(session);
       }
     });
-    if (this.#pending.size > 0) {
-      this.#flushAfter(0);
-    } else {
-      this.#shared.clear();
-    }
   }
 }

@@ -159,6 +159,7 @@ export class Dispatcher {
       session.close('this manager is no longer the leader');
       this.#assignments.remove(session);
     }
+    this.#assignments.stop();
     this.#sessions.clear();
   }
 
@@ -268,7 +269,6 @@ export class Dispatcher {
 
   stop(): void {
     this.leadershipLost();
-    this.#assignments.stop();
   }
 
   async #handleHello(
@@ -290,7 +290,8 @@ export class Dispatcher {
         systemContext(this.#ports, { name: `node:${peer.nodeId}`, from: channel.remoteAddress }),
         (tx) => registerNode(tx, { nodeId: peer.nodeId, hello, remoteAddress: channel.remoteAddress }),
       );
-      return this.#openSession(channel, peer, { epoch, level: sessionLevelOf(hello.description) });
+      const level = sessionLevelOf(hello.description);
+      return this.#openSession(channel, peer, { epoch, level, holds: hello.holds });
     } catch (error) {
       if (isSwarmError(error, 'not_found')) {
         this.#ports.log.info({ nodeId: peer.nodeId }, 'rejected a removed node');
@@ -308,7 +309,7 @@ export class Dispatcher {
   #openSession(
     channel: Channel,
     peer: { readonly nodeId: string; readonly role: NodeRole },
-    result: { readonly epoch: number; readonly level: number },
+    result: { readonly epoch: number; readonly level: number; readonly holds: string | undefined },
   ): AgentSession | undefined {
     if (!this.#isLeading) {
       channel.close(1000, 'not the leader');

@@ -31,8 +31,9 @@ export class DigestCheck {
     this.#everyEntries = everyEntries;
   }
 
-  isDue(logIndex: number): boolean {
-    return logIndex % this.#everyEntries === 0;
+  /** Returns the number of entries until the next comparison, or 0 if it is due. */
+  entriesUntilDue(logIndex: number): number {
+    return (this.#everyEntries - (logIndex % this.#everyEntries)) % this.#everyEntries;
   }
 
   /** Records the digest of a manager, including this one. */

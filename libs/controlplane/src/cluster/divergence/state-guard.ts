@@ -52,9 +52,12 @@ export class StateGuard {
     );
   }
 
-  /** Computes and reports the digest if one is due. */
+  /** Computes and reports the digest if one is due. Hashing the changes of all entries at once would block the event loop. */
   applied({ logIndex }: Pick<AppliedEntry, 'logIndex'>): void {
-    if (this.#check.isDue(logIndex)) {
+    const entriesLeft = this.#check.entriesUntilDue(logIndex);
+    if (entriesLeft > 0) {
+      this.#ports.store.prepareDigest(entriesLeft);
+    } else {
       const digest = this.#ports.store.digest();
       this.#check.record(this.#ports.nodeId, logIndex, digest);
       this.#ports.leaderLink.sendDigest(logIndex, digest);

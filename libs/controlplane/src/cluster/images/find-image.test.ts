@@ -20,6 +20,7 @@ const find = ({ image = 'app', ...search }: Partial<Search> & { readonly image?:
     hasRegistryFailed: false,
     copies: [],
     uploads: IDLE,
+    relays: [],
     isComplete: true,
     lease: undefined,
     random: 0,

@@ -7,6 +7,19 @@ import { resolveTag, mostCommonManifest, type ImageCandidate } from './tag-resol
 const UPLOADS_MAX = 6;
 /** The maximum number of sources in one response. */
 export const SOURCES_MAX = 16;
+/** The maximum number of nodes in a relay chain. A slow node delays those behind it. */
+const CHAIN_LENGTH_MAX = 16;
+/** Only nodes that start together form a chain, because an older download is likely to be a slow one. */
+const RELAY_AGE_MAX_MS = 5_000;
+
+/** A node that is pulling an image from other nodes, and that no node pulls from yet. */
+export interface Relay {
+  readonly nodeId: string;
+  readonly manifest: string;
+  /** The number of nodes in its chain, including itself. */
+  readonly chainLength: number;
+  readonly ageMs: number;
+}
 
 export interface Search {
   readonly name: ImageName;
@@ -17,6 +30,7 @@ export interface Search {
   readonly copies: readonly Copy[];
   /** The nodes that can serve the image, with their current number of uploads. */
   readonly uploads: ReadonlyMap<string, number>;
+  readonly relays: readonly Relay[];
   /** Whether every node has reported its images. */
   readonly isComplete: boolean;
   /** The current or recent registry pull lease for the image. */
@@ -26,7 +40,13 @@ export interface Search {
 }
 
 export type PullDecision =
-  | { readonly do: 'fetch'; readonly manifest: string; readonly nodeIds: readonly string[] }
+  /** With a `relay`, `nodeIds` provide only the manifest, and what the relay fails to send. */
+  | {
+      readonly do: 'fetch';
+      readonly manifest: string;
+      readonly nodeIds: readonly string[];
+      readonly relay?: Relay;
+    }
   /** With `isForAll`, the node takes the pull lease, and other nodes wait for its result. */
   | { readonly do: 'pullFromRegistry'; readonly isForAll: boolean }
   | { readonly do: 'wait' }
@@ -63,8 +83,11 @@ function isFresh({ lease, copies }: Search): (copy: Copy) => boolean {
   return ({ image }) => image.manifest === pulled?.image.manifest;
 }
 
-/** Returns undefined if no node can serve the image. */
-function fromNodes({ uploads, random }: Search, copies: readonly Copy[]): PullDecision | undefined {
+/**
+ * Returns undefined if no node can serve the image. If all nodes that have it are uploading, the node joins a chain of
+ * relays, so that each network link carries the image once.
+ */
+function fromNodes({ uploads, relays, random }: Search, copies: readonly Copy[]): PullDecision | undefined {
   const servable = copies.filter(({ nodeId }) => uploads.has(nodeId));
   const manifest = mostCommonManifest(servable);
   if (manifest === undefined) {
@@ -73,10 +96,17 @@ function fromNodes({ uploads, random }: Search, copies: readonly Copy[]): PullDe
   const holders = servable.filter(({ image }) => image.manifest === manifest).map(({ nodeId }) => nodeId);
   const start = Math.floor(random * holders.length);
   const load = (nodeId: string): number => uploads.get(nodeId) ?? 0;
-  const nodeIds = [...holders.slice(start), ...holders.slice(0, start)]
-    .filter((nodeId) => load(nodeId) < UPLOADS_MAX)
+  const ranked = [...holders.slice(start), ...holders.slice(0, start)]
     .toSorted((a, b) => load(a) - load(b))
     .slice(0, SOURCES_MAX);
+  const relay = relays.find(
+    (each) =>
+      each.manifest === manifest && each.chainLength < CHAIN_LENGTH_MAX && each.ageMs <= RELAY_AGE_MAX_MS,
+  );
+  if (relay !== undefined && ranked.every((nodeId) => load(nodeId) > 0)) {
+    return { do: 'fetch', manifest, nodeIds: ranked.slice(0, SOURCES_MAX - 1), relay };
+  }
+  const nodeIds = ranked.filter((nodeId) => load(nodeId) < UPLOADS_MAX);
   return nodeIds.length === 0 ? { do: 'wait' } : { do: 'fetch', manifest, nodeIds };
 }
 

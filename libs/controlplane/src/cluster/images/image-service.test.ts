@@ -117,14 +117,40 @@ test('retains images that a rollback or a stack revision needs', () => {
   });
   const images = ['sha256:a', 'sha256:b', 'sha256:c'];
   const response = service.spare({ images }, 'n1');
-  expect(response).toEqual({ t: 'spare', images: ['sha256:c'] });
+  expect(response).toMatchObject({ t: 'spare', images: ['sha256:c'] });
 
   const named = (id: string, tag: string): NodeImage =>
     anImage(id, { names: [`docker.io/library/app:${tag}`] });
   has('n1', named('a', '1'), named('b', '2'), named('c', '3'));
   const spare = (isRequested: boolean) => service.spare({ images, isRequested }, 'n1');
-  expect(spare(false)).toEqual({ t: 'spare', images: [] });
-  expect(spare(true)).toEqual({ t: 'spare', images: ['sha256:c'] });
+  expect(spare(false)).toMatchObject({ t: 'spare', images: [] });
+  expect(spare(true)).toMatchObject({ t: 'spare', images: ['sha256:c'] });
+});
+
+test('a tag is superseded once a service needs a newer image of its repository, unless a revision has it', () => {
+  const build = (name: string, createdAtMs: number): NodeImage =>
+    anImage(name, { names: [`docker.io/library/${name}`], createdAtMs });
+  const images = [
+    build('app:1', 1),
+    build('app:12', 2),
+    build('app:3', 3),
+    build('app:4', 4),
+    build('job:1', 1),
+  ];
+  has('n1', ...images);
+  cluster.run((tx) => {
+    const container = { image: 'app:3@sha256:m-app:3' };
+    const spec = { name: 'web', task: { container }, mode: { type: 'replicated' as const, replicas: 0 } };
+    tx.create('service', { id: 's1', spec, specVersion: 1, changedFrom: 1 });
+    const copies = [{ revision: 1, packed: 'image: app:12', payloads: {} }];
+    tx.create('stack', { id: 'k1', name: 'shop', revision: 2, deployedBy: 'ada', copies });
+  });
+  expect(service.spare({ images: images.map(({ id }) => id) }, 'n1')).toEqual({
+    t: 'spare',
+    images: [],
+    unneeded: ['sha256:app:1', 'sha256:app:12', 'sha256:app:4', 'sha256:job:1'],
+    superseded: ['sha256:app:1'],
+  });
 });
 
 test('rejects a removed node', () => {

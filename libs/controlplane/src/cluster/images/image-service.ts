@@ -2,13 +2,13 @@ import { SwarmError, backoffMs, formatHostPort, hostOf, type Clock } from '@skep
 import type { Node } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
-import type { ImageSource, RpcRequest, RpcResponse } from '@skep/wire';
+import type { ImageSource, NodeImage, RpcRequest, RpcResponse } from '@skep/wire';
 
 import type { RpcContext } from '../../transport/rpc-server.ts';
-import { SOURCES_MAX, findImage, type PullDecision } from './find-image.ts';
+import { SOURCES_MAX, findImage, type PullDecision, type Relay } from './find-image.ts';
 import { isReady, readyCopies, type Copy, type ImageIndex } from './image-index.ts';
 import { fullTag, parseImageName, type ImageName } from './image-name.ts';
-import { isNeeded, isPinned, neededImages } from './needed-images.ts';
+import { isNeeded, isPinned, isSuperseded, neededImages } from './needed-images.ts';
 import { ambiguousImage, manifestToPin } from './pin-image.ts';
 import { PullLeases } from './pull-leases.ts';
 import { spareImages } from './spare-images.ts';
@@ -38,13 +38,24 @@ interface ImageConnection {
   /** The image, as the key of its registry pull lease. */
   key?: string | undefined;
   /** The transfer from another node that is in progress. */
-  fetching?: { readonly manifest: string; readonly nodeId: string } | undefined;
+  fetching?: Download | undefined;
+  canRelay?: boolean;
+}
+
+interface Download {
+  readonly manifest: string;
+  /** The preferred source. */
+  readonly nodeId: string;
+  /** One more than that of a source that is a relay. */
+  readonly chainLength: number;
+  readonly sinceMs: number;
 }
 
 /** Serves the image RPCs of nodes from the image index and the store. */
 export class ImageService {
   readonly #ports: ImagePorts;
   readonly #leases = new PullLeases();
+  readonly #mentions = new WeakMap<object, string>();
   readonly #connections = new Map<number, ImageConnection>();
 
   constructor(ports: ImagePorts) {
@@ -96,7 +107,7 @@ export class ImageService {
   #find(
     tx: ReadTx,
     { connection, node }: { readonly connection: ImageConnection; readonly node: Node },
-    { image, failedNodes, hasRegistryFailed }: RpcRequest<'findImage'>,
+    { image, failedNodes, hasRegistryFailed, canRelay = false }: RpcRequest<'findImage'>,
   ): RpcResponse<'findImage'> {
     const nowMs = this.#nowMs();
     const name = parseImageName(image);
@@ -104,6 +115,7 @@ export class ImageService {
     const platform = platformName(os, architecture);
     const key = `${platform} ${name.digest ?? fullTag(name)}`;
     this.#selectImage(connection, key);
+    connection.canRelay = canRelay;
     if (hasRegistryFailed) {
       this.#leases.fail(key, connection.id, nowMs);
     }
@@ -115,6 +127,7 @@ export class ImageService {
       hasRegistryFailed,
       copies,
       uploads: this.#uploadCounts(copies, [...failedNodes, node.id]),
+      relays: canRelay ? this.#relays([...failedNodes, node.id], nowMs) : [],
       isComplete: this.#ports.index.isComplete(nowMs),
       lease: this.#leases.get(key, nowMs),
       random: this.#ports.random(),
@@ -149,13 +162,18 @@ export class ImageService {
         }
         return { t: 'registry' };
       case 'fetch': {
-        const { manifest, nodeIds } = decision;
-        const sources = [...nodeIds, ...this.#downloadingNodes(manifest, [nodeId, ...nodeIds])].slice(
-          0,
-          SOURCES_MAX,
-        );
-        connection.fetching = { manifest, nodeId: nodeIds[0] ?? '' };
-        return { t: 'nodes', manifest, sources: sources.map((id) => this.#sourceOf(tx, id)) };
+        const { manifest, nodeIds, relay } = decision;
+        const chosen = relay === undefined ? nodeIds : [...nodeIds, relay.nodeId];
+        const sources = [...chosen, ...this.#downloadingNodes(manifest, [nodeId, ...chosen])]
+          .slice(0, SOURCES_MAX)
+          .map((id) => ({ ...this.#sourceOf(tx, id), ...(id === relay?.nodeId ? { isRelay: true } : {}) }));
+        connection.fetching = {
+          manifest,
+          nodeId: relay?.nodeId ?? nodeIds[0] ?? '',
+          chainLength: (relay?.chainLength ?? 0) + 1,
+          sinceMs: this.#nowMs(),
+        };
+        return { t: 'nodes', manifest, sources };
       }
       case 'refuse':
         throw ambiguousImage(name, decision.namesakes, (id) => nodeTitle(tx, id));
@@ -195,6 +213,23 @@ export class ImageService {
     return uploads;
   }
 
+  /** Returns the ends of the relay chains. */
+  #relays(except: readonly string[], nowMs: number): readonly Relay[] {
+    const connections = [...this.#connections.values()];
+    const uploading = new Set(
+      connections.map(({ fetching }) => fetching && `${fetching.nodeId} ${fetching.manifest}`),
+    );
+    return connections.flatMap(({ nodeId, fetching, canRelay }) => {
+      if (fetching === undefined || canRelay !== true || except.includes(nodeId)) {
+        return [];
+      }
+      const { manifest, chainLength, sinceMs } = fetching;
+      const isFree =
+        !uploading.has(`${nodeId} ${manifest}`) && this.#ports.index.portOf(nodeId) !== undefined;
+      return isFree ? [{ nodeId, manifest, chainLength, ageMs: nowMs - sinceMs }] : [];
+    });
+  }
+
   /** Returns the other nodes that are downloading an image. They can serve the layers that they already have. */
   #downloadingNodes(manifest: string, except: readonly string[]): readonly string[] {
     const downloading = [...this.#connections.values()]
@@ -227,20 +262,26 @@ export class ImageService {
   ): RpcResponse<'spareImages'> {
     const { index } = this.#ports;
     const requested = new Set(images);
-    const needs = neededImages(tx, (packed) => this.#ports.readCopy(packed));
+    const needs = neededImages(tx, (packed) => this.#ports.readCopy(packed), this.#mentions);
     const candidates = index
       .imagesOf(node.id)
       .filter(({ id }) => requested.has(id))
-      .map((image) => {
-        const holders = index.copiesBy(image.manifest).map(({ nodeId }) => nodeId);
-        return {
-          image,
-          holders: holders.filter((nodeId) => isReady(tx, nodeId)),
-          isPinned: isPinned(needs, image),
-        };
-      });
+      .map((image) => ({
+        image,
+        copies: index.copiesBy(image.manifest).filter(({ nodeId }) => isReady(tx, nodeId)),
+        isPinned: isPinned(needs, image),
+      }));
     const spare = spareImages(node.id, candidates, (image) => isNeeded(needs, image), isRequested);
-    return { t: 'spare', images: [...spare] };
+    const unneeded = candidates.filter((each) => !each.isPinned && !isNeeded(needs, each.image));
+    const imagesBy = (key: string): NodeImage[] => index.copiesBy(key).map(({ image }) => image);
+    return {
+      t: 'spare',
+      images: [...spare],
+      unneeded: unneeded.map(({ image }) => image.id),
+      superseded: unneeded
+        .filter(({ image }) => isSuperseded(needs, image, imagesBy))
+        .map(({ image }) => image.id),
+    };
   }
 
   #onReport(nodeId: string): void {

@@ -1,18 +1,22 @@
 import { sha256Hex } from '@skep/kernel';
 import type { NodeImage } from '@skep/wire';
 
+import type { Copy } from './image-index.ts';
+
 /** An image that a node proposes to remove. */
 export interface Candidate {
   readonly image: NodeImage;
-  /** The ready nodes that have it. */
-  readonly holders: readonly string[];
+  /** Its copies on ready nodes. */
+  readonly copies: readonly Copy[];
   /** It is needed under its digest, so one node keeps it even if a registry has it. */
   readonly isPinned?: boolean;
 }
 
 /**
  * Returns the images that a node can safely remove. An image in a registry or on another node can be fetched again. Of
- * the rest, tagged images are retained, and untagged build leftovers are removed unless they are needed. With
+ * the rest, tagged images are retained, and untagged build leftovers are removed unless they are needed.
+ *
+ * Garbage collection also retains the last copy of a needed image, and of a tag that no registry has. With
  * `isRequested`, a user has requested the removal, so a tag does not protect an image.
  */
 export function spareImages(
@@ -22,16 +26,27 @@ export function spareImages(
   isRequested = false,
 ): readonly string[] {
   return candidates
-    .filter(({ image, holders, isPinned = false }) => {
-      const { digests, manifest, names } = image;
-      const isKeptElsewhere = holders.length > 1 && retainingNode(manifest, holders) !== nodeId;
+    .filter(({ image, copies, isPinned = false }) => {
+      const tags = isRequested ? [] : localTagsOf(image);
+      // A node without the tags could remove its copy as a leftover.
+      const holders = copies
+        .filter((copy) => tags.every((tag) => copy.image.names.includes(tag)))
+        .map((copy) => copy.nodeId);
+      if (holders.length > 1 && retainingNode(image.manifest, holders) !== nodeId) {
+        return true;
+      }
       return (
-        (digests.length > 0 && !isPinned) ||
-        isKeptElsewhere ||
-        ((isRequested || names.length === 0) && !isPinned && !isNeeded(image))
+        !isPinned && tags.length === 0 && ((isRequested && image.digests.length > 0) || !isNeeded(image))
       );
     })
     .map(({ image }) => image.id);
+}
+
+/** Returns the tags of repositories in which no registry is known to have the image. */
+function localTagsOf({ names, digests }: NodeImage): readonly string[] {
+  return names.filter(
+    (name) => !digests.some((digest) => digest.startsWith(`${name.slice(0, name.lastIndexOf(':'))}@`)),
+  );
 }
 
 /**

@@ -8,7 +8,7 @@ import type { ReadsState } from '../../consensus/state/state-access.ts';
 import { runPass, type PassResult } from './reconcile-pass.ts';
 import { TimeRepair } from './time-repair.ts';
 import { WakeTimes } from './wake-times.ts';
-import { WorkQueue } from './work-queue.ts';
+import { WorkQueue, type PassScope } from './work-queue.ts';
 
 export interface ControlLoopPorts extends ReadsState {
   readonly clock: Pick<Clock, 'nowMs'>;
@@ -169,6 +169,7 @@ export class ControlLoops {
       return;
     }
     const term = this.#term;
+    let scope: PassScope | undefined;
     this.#isPassRunning = true;
     this.#ports.change(
       (tx) => {
@@ -181,7 +182,7 @@ export class ControlLoops {
         work.isRetryDue &&= nowMs >= this.#retryAtMs;
         const isRetrying = work.isRetryDue;
         const result = this.#reconcile(tx);
-        work.finishPass(result);
+        scope = result;
         work.hasNewNetworks = false;
         work.isRetryDue = isRetryDue && !isRetrying;
         if (isRetrying && result.unplacedCount > 0) {
@@ -191,7 +192,7 @@ export class ControlLoops {
       (isOk) => {
         if (term === this.#term) {
           this.#isPassRunning = false;
-          this.#onPassDone(isOk);
+          this.#onPassDone(isOk, scope);
         }
       },
     );
@@ -230,13 +231,20 @@ export class ControlLoops {
     });
   }
 
-  #onPassDone(isOk: boolean): void {
+  /** `scope` is absent if the pass did not run to its end. */
+  #onPassDone(isOk: boolean, scope: PassScope | undefined): void {
     if (isOk) {
       this.#failures = 0;
       this.#schedulePass();
       return;
     }
     this.#failures += 1;
+    // A single conflict with another writer is normal.
+    if (scope !== undefined && this.#failures === 1) {
+      this.#ports.view((tx) => this.#work.undoPass(tx, scope));
+      this.#schedulePass();
+      return;
+    }
     this.#ports.log.debug(
       { failures: this.#failures },
       'reconcile pass was not committed; starting a full reconciliation',

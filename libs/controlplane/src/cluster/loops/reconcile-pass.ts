@@ -8,21 +8,23 @@ import {
   reconcileIngressSubnets,
   recordAllocationError,
   scheduleTasks,
+  targetServiceOf,
 } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { PassContext } from './pass-context.ts';
 import { continueScaleUps, runSlotPass, runServicePass, type ServiceContext } from './service-pass.ts';
-import type { WorkQueue } from './work-queue.ts';
+import type { PassScope, WorkQueue } from './work-queue.ts';
 
 /** The maximum number of tasks scheduled per pass. */
 const PASS_SCHEDULE_MAX = 4000;
 
-export interface PassResult {
-  /** Services that need another pass immediately. */
-  readonly unfinished: readonly string[];
-  /** Slots that were deferred to the next pass, by service. */
-  readonly deferredSlots: ReadonlyMap<string, Set<number>>;
+/** The full passes of one transaction stop after this many tasks per task that it may create, to keep it short. */
+const READS_PER_CREATE = 15;
+/** The fixed work for a service, which includes one search of the nodes, costs about as much as this many tasks. */
+const SERVICE_COST = 30;
+
+export interface PassResult extends PassScope {
   /** The number of tasks for which no address or node is available. */
   readonly unplacedCount: number;
 }
@@ -31,10 +33,12 @@ export interface PassResult {
  * Runs one reconcile pass of all loops in one transaction: allocates networks, reconciles services (orchestrators,
  * restart and update policies, constraint enforcer, reaper), then allocates and schedules tasks. A new task is
  * committed with its addresses and node in the same entry. It does no I/O: all decisions are in the transaction.
+ * It takes a limited amount of work from the queue, oldest first.
  */
 export function runPass(tx: WriteTx, context: PassContext): PassResult {
   const { work } = context;
-  if (work.isAdoptionDue) {
+  const hasAdopted = work.isAdoptionDue;
+  if (hasAdopted) {
     work.isAdoptionDue = false;
     adoptTasks(tx);
   }
@@ -42,78 +46,135 @@ export function runPass(tx: WriteTx, context: PassContext): PassResult {
   if (work.isRetryDue) {
     work.unallocated.forEach((_error, id) => work.services.add(id));
   }
-  const created: Task[] = [];
-  const volumes = new VolumeIndex(tx);
-  const shared = { ...context, created, volumes };
-  const unfinished: string[] = [];
-  const reconcile = (serviceId: string): void => {
-    if (created.length >= context.createMax || runServicePass(tx, serviceId, shared)) {
-      unfinished.push(serviceId);
-    }
+  const shared: ServiceContext = {
+    ...context,
+    created: [],
+    volumes: new VolumeIndex(tx),
+    visited: new Set(),
+    taskCount: 0,
   };
-  const deferredSlots = reconcileDirtySlots(tx, shared, reconcile);
-  for (const id of work.services) {
-    if (!isSidecarId(tx, id)) {
-      reconcile(id);
-    }
-  }
-  const sidecarIds = sidecarsToReconcile(tx, work);
+  const fullPasses = new FullPasses(tx, shared);
+  reconcileDirtySlots(tx, shared, (id) => fullPasses.run(id));
+  const queuedSidecars = fullPasses.runQueued();
   continueScaleUps(tx, shared);
-  sidecarIds.forEach(reconcile);
-  const unplacedCount = placeTasks(tx, tasksToPlace(tx, created, work), shared);
+  // Sidecars follow their targets in the same transaction.
+  const followers = [...shared.visited]
+    .flatMap((id) => tx.get('service', id) ?? [])
+    .flatMap(({ spec }) => tx.sidecarsOf(spec.name));
+  new Set([...queuedSidecars, ...followers.map(({ id }) => id)]).forEach((id) => fullPasses.run(id));
+  const waiting = takeWaitingTasks(tx, work, fullPasses);
+  const unplacedCount = placeTasks(tx, [...waiting, ...shared.created], shared);
   releaseNetworks(tx);
   reconcileIngressSubnets(tx);
-  return { unfinished, deferredSlots, unplacedCount };
+  // These include the sidecars that were placed with their targets.
+  const taskIds = [...tx.changes()].flatMap(({ kind, next }) => (kind === 'task' && next ? next.id : []));
+  return { serviceIds: shared.visited, taskIds, hasAdopted, unplacedCount };
 }
 
-function isSidecarId(tx: ReadTx, id: string): boolean {
-  const service = tx.get('service', id);
-  return service !== undefined && isSidecar(service.spec);
+/** The full passes of one transaction. Each service gets at most one, and stays queued if it needs another. */
+class FullPasses {
+  readonly #tx: WriteTx;
+  readonly #context: ServiceContext;
+  readonly #done = new Set<string>();
+
+  constructor(tx: WriteTx, context: ServiceContext) {
+    this.#tx = tx;
+    this.#context = context;
+  }
+
+  isPending(serviceId: string): boolean {
+    return this.#context.work.services.has(serviceId) && !this.#done.has(serviceId);
+  }
+
+  run(serviceId: string): void {
+    const { work, created, createMax, visited } = this.#context;
+    if (this.#done.has(serviceId) || created.length >= createMax) {
+      work.services.add(serviceId);
+      return;
+    }
+    this.#done.add(serviceId);
+    visited.add(serviceId);
+    work.services.delete(serviceId);
+    work.slots.delete(serviceId);
+    if (runServicePass(this.#tx, serviceId, this.#context)) {
+      work.services.add(serviceId);
+    }
+  }
+
+  /** Runs the queued services until a limit is reached. Returns the sidecars among them, which have to run last. */
+  runQueued(): string[] {
+    const { work } = this.#context;
+    const sidecarIds: string[] = [];
+    for (const id of work.services) {
+      if (this.#isSpent(sidecarIds.length)) {
+        break;
+      }
+      const spec = this.#tx.get('service', id)?.spec;
+      if (spec === undefined || !isSidecar(spec)) {
+        this.#runIfPending(id);
+        continue;
+      }
+      const target = targetServiceOf(this.#tx, spec);
+      if (target !== undefined && !isSidecar(target.spec)) {
+        this.#runIfPending(target.id);
+      }
+      sidecarIds.push(id);
+    }
+    return sidecarIds;
+  }
+
+  #runIfPending(serviceId: string): void {
+    if (this.isPending(serviceId)) {
+      this.run(serviceId);
+    }
+  }
+
+  #isSpent(sidecarCount: number): boolean {
+    const { created, createMax, taskCount } = this.#context;
+    const cost = taskCount + (this.#done.size + sidecarCount) * SERVICE_COST;
+    return created.length >= createMax || cost >= createMax * READS_PER_CREATE;
+  }
 }
 
-/** Returns the queued sidecars and those of queued targets. They follow their targets in the same transaction. */
-function sidecarsToReconcile(tx: ReadTx, work: WorkQueue): Set<string> {
-  const sidecars = [...work.services, ...work.slots.keys(), ...work.growth.keys()]
-    .flatMap((id) => tx.get('service', id) ?? [])
-    .flatMap((service) => (isSidecar(service.spec) ? [service] : tx.sidecarsOf(service.spec.name)));
-  return new Set(sidecars.map(({ id }) => id));
-}
-
-/**
- * Reconciles the dirty slots, and calls `reconcileAll` for services that need a full pass. Returns the deferred slots.
- */
+/** Reconciles queued slots, and calls `reconcileAll` for services that need a full pass. */
 function reconcileDirtySlots(
   tx: WriteTx,
   context: ServiceContext,
   reconcileAll: (serviceId: string) => void,
-): Map<string, Set<number>> {
-  const deferred = new Map<string, Set<number>>();
+): void {
   const { work } = context;
-  // Each slot may create one task.
+  // Each slot may create one task, and each service may search the nodes.
   let budget = context.createMax;
   for (const [serviceId, slots] of work.slots) {
+    if (budget <= 0) {
+      return;
+    }
+    work.slots.delete(serviceId);
     if (work.services.has(serviceId)) {
       continue;
     }
     // An update must see all changed slots before it continues, or it would replace a task twice.
-    const batch = work.rollouts.has(serviceId) ? [...slots] : [...slots].slice(0, budget);
-    budget = Math.max(0, budget - batch.length);
-    if (slots.size > batch.length) {
-      deferred.set(serviceId, new Set([...slots].slice(batch.length)));
+    const isUpdating = work.settled.get(serviceId)?.progress !== undefined;
+    const batch = [...slots].slice(0, isUpdating ? Infinity : budget);
+    budget -= batch.length + 2;
+    batch.forEach((slot) => slots.delete(slot));
+    if (slots.size > 0) {
+      work.slots.set(serviceId, slots);
     }
-    if (batch.length > 0 && !runSlotPass(tx, serviceId, batch, context)) {
-      deferred.delete(serviceId);
+    context.visited.add(serviceId);
+    if (!runSlotPass(tx, serviceId, batch, context)) {
       reconcileAll(serviceId);
     }
   }
-  return deferred;
 }
 
 function allocateNetworks(tx: WriteTx, { work, onProblem }: PassContext): void {
   if (!work.hasNewNetworks) {
     return;
   }
-  const networks = tx.list('network').sort((a, b) => a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1));
+  const networks = tx
+    .find('network', 'unallocated')
+    .sort((a, b) => a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1));
   for (const network of networks) {
     const error = allocateNetwork(tx, network);
     if (error !== undefined) {
@@ -124,26 +185,25 @@ function allocateNetworks(tx: WriteTx, { work, onProblem }: PassContext): void {
 
 /** Removes deleted networks whose last address has been released. */
 function releaseNetworks(tx: WriteTx): void {
-  for (const network of tx.list('network')) {
-    if (network.pendingDelete === true && tx.countAddresses(network.id) === 0) {
+  for (const network of tx.find('network', 'pendingDelete')) {
+    if (tx.countAddresses(network.id) === 0) {
       tx.remove('network', network.id);
     }
   }
 }
 
-/** Returns the new tasks and, if a retry is due, the pending ones, oldest first. */
-function tasksToPlace(tx: ReadTx, created: readonly Task[], work: WorkQueue): Task[] {
-  const pending: Task[] = [];
-  if (work.isRetryDue) {
-    for (const id of work.waiting) {
-      const task = tx.get('task', id);
-      if (task !== undefined) {
-        pending.push(task);
-      }
-    }
-    pending.sort((a, b) => a.createdAtMs - b.createdAtMs || a.slot - b.slot || (a.id < b.id ? -1 : 1));
-  }
-  return [...pending, ...created];
+/**
+ * Returns the waiting tasks whose retry is due, oldest first. Postpones those whose service is still queued, because its
+ * pass may withdraw them, or find that their VIPs and ports are missing.
+ */
+function takeWaitingTasks(tx: ReadTx, work: WorkQueue, fullPasses: FullPasses): Task[] {
+  const due = [...(work.isRetryDue ? work.waiting : work.postponed)].flatMap(
+    (id) => tx.get('task', id) ?? [],
+  );
+  work.postponed = due.filter(({ serviceId }) => fullPasses.isPending(serviceId)).map(({ id }) => id);
+  return due
+    .filter(({ serviceId }) => !fullPasses.isPending(serviceId))
+    .sort((a, b) => a.createdAtMs - b.createdAtMs || a.slot - b.slot || (a.id < b.id ? -1 : 1));
 }
 
 /** Returns the number of tasks that got no address or node. */

@@ -28,7 +28,7 @@ describe('a converged service', () => {
             return tasks;
           });
         }
-        const result = runPass(tx, {
+        runPass(tx, {
           work,
           createMax: 100,
           wakeTimes: new WakeTimes(),
@@ -36,7 +36,6 @@ describe('a converged service', () => {
           newId: cluster.newId,
           onProblem: () => undefined,
         });
-        work.finishPass(result);
       },
       { nowMs: cluster.nowMs },
     );

@@ -21,7 +21,9 @@ import {
   evictionOf,
   hasRunningDependents,
   continueScaleUp,
-  isSettled,
+  isActive,
+  isRetired,
+  settledStateOf,
   reapService,
   reapTasks,
   reconcileSlots,
@@ -51,7 +53,14 @@ import { ROLLOUT_SLOT, slotKey } from './work-queue.ts';
 /** Any change in its project can release the quota that a global service waits for. */
 const QUOTA_RETRY_MS = 5000;
 
-export type ServiceContext = PassContext & { readonly created: Task[]; readonly volumes: VolumeIndex };
+export interface ServiceContext extends PassContext {
+  readonly created: Task[];
+  readonly volumes: VolumeIndex;
+  /** The services that this pass has reconciled, in full or in part. */
+  readonly visited: Set<string>;
+  /** The number of tasks that the full passes have read or stopped. */
+  taskCount: number;
+}
 
 /** Reconciles a service in full. Returns true if it needs another pass immediately. */
 export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceContext): boolean {
@@ -110,34 +119,49 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   }
   const current = tx.get('service', serviceId);
   const isIdle = plan.create.length + plan.stop.length + plan.start.length === 0;
-  const reapAtMs = reapTasks(tx, isIdle ? tasks : tx.tasksByService(serviceId), current);
+  const remaining = isIdle ? tasks : tx.tasksByService(serviceId);
+  const reapAtMs = reapTasks(tx, remaining, current);
   removeServiceIfEmpty(tx, current);
-  const hasSettled = error === undefined && hold === undefined && isSettled(service, plan);
-  work.recordServicePass(serviceId, hasSettled ? plan : undefined);
-  const wakeAtMs = earliest(plan.wakeAtMs, handoverWakeAtMs(service, tx.nowMs), quotaRetryAtMs);
-  if (work.rollouts.has(serviceId)) {
-    wakeTimes.set(serviceId, earliest(wakeAtMs, settleAtMs, reapAtMs));
-    wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), plan.rolloutWakeAtMs);
-  } else {
-    wakeTimes.set(
-      serviceId,
-      earliest(wakeAtMs, plan.rolloutWakeAtMs, settleAtMs, reapAtMs, schedule.wakeAtMs),
-    );
+  context.taskCount += remaining.length + plan.stop.length;
+  const settled =
+    error === undefined && hold === undefined ? settledStateOf(service, plan, remaining) : undefined;
+  work.recordServicePass(serviceId, settled, plan.growth);
+  const serviceAtMs = earliest(handoverWakeAtMs(service, tx.nowMs), quotaRetryAtMs, schedule.wakeAtMs);
+  const slotsAtMs = earliest(plan.wakeAtMs, settleAtMs, reapAtMs);
+  if (settled === undefined) {
+    wakeTimes.set(serviceId, earliest(serviceAtMs, slotsAtMs, plan.rolloutWakeAtMs));
+    return plan.hasMore === true;
   }
-  return plan.hasMore === true && !hasSettled;
+  // Otherwise each restart delay would end in another full pass.
+  if (slotsAtMs !== undefined) {
+    remaining.filter(mayNeedTimer).forEach(({ slot }) => wakeTimes.set(slotKey(serviceId, slot), slotsAtMs));
+  }
+  wakeTimes.set(serviceId, earliest(serviceAtMs, settled.progress ? undefined : plan.rolloutWakeAtMs));
+  wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), settled.progress && plan.rolloutWakeAtMs);
+  return false;
 }
+
+/** No delay or deadline applies to a slot that has only running tasks and history. */
+const mayNeedTimer = (task: Task): boolean =>
+  isActive(task)
+    ? task.status.state !== 'running'
+    : !isRetired(task) || isLostTask(task) || task.desiredState === 'remove';
 
 /** Creates the next slots of settled services that are scaling up, within the limit of this pass. */
 export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
   const { work, created } = context;
   for (const [serviceId, growth] of work.growth) {
+    // A full pass that is still queued will replace this scale-up.
+    if (work.services.has(serviceId)) {
+      continue;
+    }
     const service = tx.get('service', serviceId);
     const createMax = context.createMax - created.length;
     if (createMax <= 0) {
       return;
     }
     if (service === undefined || isSuspended(service) || isRunSkipped(service)) {
-      work.setGrowth(serviceId, undefined);
+      work.recordGrowth(serviceId);
       continue;
     }
     const plan = continueScaleUp(
@@ -151,7 +175,8 @@ export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
       growth,
     );
     created.push(...applyTaskPlan(tx, service, plan, context.newId));
-    work.setGrowth(serviceId, plan.growth);
+    work.recordGrowth(serviceId, plan);
+    context.visited.add(serviceId);
   }
 }
 
@@ -168,7 +193,10 @@ export function runSlotPass(
   if (service === undefined || isSuspended(service) || isRunSkipped(service)) {
     return false;
   }
-  const progress = context.work.rollouts.get(serviceId);
+  if (recoverLastGood(tx, service, slots) !== service) {
+    return false;
+  }
+  const progress = context.work.settled.get(serviceId)?.progress;
   const input = inputOf(tx, service, context);
   const settled = new Map(
     slots.map((slot) => [slot, settleLostTasks(tx, input, () => tx.tasksBySlot(serviceId, slot), context)]),

@@ -1,4 +1,4 @@
-import { isDeepEqual, type SwarmError } from '@skep/kernel';
+import { isDeepEqual, setOrDelete, type SwarmError } from '@skep/kernel';
 import {
   conditionOf,
   isTerminalState,
@@ -12,12 +12,13 @@ import {
 } from '@skep/model';
 import {
   NodeSet,
+  addedReplicas,
   faultOf,
   heldNodeOf,
   isActive,
   targetServiceOf,
   type PendingScaleUp,
-  type RolloutProgress,
+  type SettledService,
   type TaskPlan,
 } from '@skep/orchestrator';
 import type { ReadTx, StoreEvent } from '@skep/store';
@@ -91,6 +92,13 @@ export function slotKey(serviceId: string, slot: number): string {
   return `${serviceId}/${String(slot)}`;
 }
 
+/** What a pass has taken from the queue, or has reserved on nodes. */
+export interface PassScope {
+  readonly serviceIds: ReadonlySet<string>;
+  readonly taskIds: readonly string[];
+  readonly hasAdopted: boolean;
+}
+
 /**
  * The work queue of the control loops, derived from applied changes, and the scheduler's node set. All of it can be
  * rebuilt from the store.
@@ -101,16 +109,16 @@ export class WorkQueue {
   readonly services = new Set<string>();
   /** Slots to reconcile individually, by service, so that one change does not scan a large service. */
   readonly slots = new Map<string, Set<number>>();
-  /** Services that are reconciled slot by slot until the service changes. See `isSettled`. */
-  readonly settled = new Set<string>();
-  /** The update progress of settled services. */
-  readonly rollouts = new Map<string, RolloutProgress>();
+  /** Services that are reconciled slot by slot until the service changes. See `settledStateOf`. */
+  readonly settled = new Map<string, SettledService>();
   /** The pending scale-ups of settled services. */
   readonly growth = new Map<string, PendingScaleUp>();
   /** Global services and global jobs. */
   readonly #globalServices = new Set<string>();
   /** Tasks without addresses or node. */
   readonly waiting = new Set<string>();
+  /** Waiting tasks whose retry follows the queued pass of their service. */
+  postponed: readonly string[] = [];
   /** Services that lack a VIP or a port, with the error. They are retried before the waiting tasks. */
   readonly unallocated = new Map<string, SwarmError>();
   /** A change may have made pending tasks schedulable. */
@@ -131,14 +139,13 @@ export class WorkQueue {
     );
   }
 
-  /** Rebuilds the queue from the store, after an election, a snapshot restore or a failed pass. */
+  /** Rebuilds the queue from the store, after an election, a snapshot restore or repeated failures. */
   rebuild(tx: ReadTx): void {
     this.nodes = NodeSet.fromStore(tx);
     this.waiting.clear();
     this.slots.clear();
     this.settled.clear();
     this.growth.clear();
-    this.rollouts.clear();
     this.#globalServices.clear();
     for (const service of tx.list('service')) {
       this.#onService(service.id, service);
@@ -154,6 +161,15 @@ export class WorkQueue {
     this.isAdoptionDue = true;
   }
 
+  /** Queues the work of a pass again, because its writes were not committed, or only some of them. */
+  undoPass(tx: ReadTx, { serviceIds, taskIds, hasAdopted }: PassScope): void {
+    serviceIds.forEach((id) => this.services.add(id));
+    taskIds.forEach((id) => this.nodes.syncTask(id, tx.get('task', id)));
+    this.isRetryDue = true;
+    this.hasNewNetworks = true;
+    this.isAdoptionDue ||= hasAdopted;
+  }
+
   addEvents(tx: ReadTx, events: readonly StoreEvent[]): void {
     for (const event of events) {
       switch (event.kind) {
@@ -161,7 +177,9 @@ export class WorkQueue {
           this.#onTask(event.id, event.old, event.new);
           break;
         case 'service':
-          this.#onService(event.id, event.new);
+          if (!this.#addScaleUp(event.old, event.new)) {
+            this.#onService(event.id, event.new);
+          }
           this.#addRelatives(tx, event.new ?? event.old);
           this.isRetryDue = true;
           break;
@@ -194,27 +212,20 @@ export class WorkQueue {
     }
   }
 
-  /** Records the result of a full pass. Without a plan, the service is not settled. */
-  recordServicePass(serviceId: string, plan?: Pick<TaskPlan, 'growth' | 'progress'>): void {
-    this.rollouts.delete(serviceId);
-    if (plan === undefined) {
-      this.settled.delete(serviceId);
-    } else {
-      this.settled.add(serviceId);
-    }
-    if (plan?.progress !== undefined) {
-      const places = plan.progress.map((progress) => [progress.facts.slot.slot, progress] as const);
-      this.rollouts.set(serviceId, new Map(places));
-    }
-    this.setGrowth(serviceId, plan?.growth);
+  /** Records the result of a full pass. */
+  recordServicePass(serviceId: string, settled?: SettledService, growth?: PendingScaleUp): void {
+    setOrDelete(this.settled, serviceId, settled);
+    setOrDelete(this.growth, serviceId, settled && growth);
   }
 
-  setGrowth(serviceId: string, growth: PendingScaleUp | undefined): void {
-    if (growth === undefined) {
-      this.growth.delete(serviceId);
-    } else {
-      this.growth.set(serviceId, growth);
-    }
+  /** Records a batch of a scale-up. Without a plan, the scale-up has ended. */
+  recordGrowth(serviceId: string, plan?: Pick<TaskPlan, 'growth' | 'filledUpToSlot'>): void {
+    const settled = this.settled.get(serviceId);
+    this.recordServicePass(
+      serviceId,
+      settled && { ...settled, filledUpToSlot: plan?.filledUpToSlot },
+      plan?.growth,
+    );
   }
 
   /** Queues a slot, or its service if that is not settled. */
@@ -234,17 +245,6 @@ export class WorkQueue {
     });
   }
 
-  /** Replaces the queue with the work that a pass left unfinished. */
-  finishPass(result: {
-    readonly unfinished: readonly string[];
-    readonly deferredSlots: ReadonlyMap<string, Set<number>>;
-  }): void {
-    this.services.clear();
-    this.slots.clear();
-    result.unfinished.forEach((id) => this.services.add(id));
-    result.deferredSlots.forEach((slots, id) => this.slots.set(id, slots));
-  }
-
   /** Queues a service or slot whose wake time is due. See {@link slotKey}. */
   addDue(key: string): void {
     const slash = key.indexOf('/');
@@ -260,6 +260,19 @@ export class WorkQueue {
       this.#globalServices.forEach((id) => this.services.add(id));
       this.isRetryDue = true;
     }
+  }
+
+  /** Queues only the new slots, if the change is a scale-up of a settled service. Returns whether it is. */
+  #addScaleUp(before: Service | undefined, after: Service | undefined): boolean {
+    const afterSlot = this.settled.get(after?.id ?? '')?.filledUpToSlot;
+    if (before === undefined || after === undefined || afterSlot === undefined) {
+      return false;
+    }
+    const added = addedReplicas(before, after);
+    if (added > 0) {
+      this.growth.set(after.id, { afterSlot, count: added + (this.growth.get(after.id)?.count ?? 0) });
+    }
+    return added > 0;
   }
 
   #onService(id: string, service: Service | undefined): void {
@@ -290,6 +303,9 @@ export class WorkQueue {
     const task = after ?? before;
     if (task !== undefined && affectsService(before, after)) {
       this.addSlot(task.serviceId, task.slot);
+      if (this.settled.get(task.serviceId)?.startedTaskId === id) {
+        this.services.add(task.serviceId);
+      }
     }
     const hasFreedAddress =
       before !== undefined &&
@@ -338,10 +354,7 @@ export class WorkQueue {
     this.hasNewNetworks = true;
     this.isRetryDue = true;
     const isIngress = tx.get('network', id)?.spec.ingress === true;
-    for (const service of tx.list('service')) {
-      if (isIngress || service.spec.task.networks?.some(({ target }) => target === id) === true) {
-        this.services.add(service.id);
-      }
-    }
+    const users = isIngress ? tx.list('service') : tx.find('service', 'reference', id);
+    users.forEach((service) => this.services.add(service.id));
   }
 }

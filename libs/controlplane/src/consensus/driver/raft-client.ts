@@ -17,6 +17,7 @@ import {
 
 import { BridgedChannels } from '../../transport/bridge/bridged-channel.ts';
 import type { TlsMaterial } from '../../transport/tls-options.ts';
+import { ProposalWaiters } from './proposal-waiters.ts';
 import type {
   CommittedBatch,
   MembershipRequest,
@@ -45,10 +46,6 @@ const REPORT_APPLIED_MS = 10;
 
 type Deferred<T> = { readonly resolve: (value: T) => void; readonly reject: (error: Error) => void };
 
-interface PendingProposal extends Deferred<{ readonly logIndex: number }> {
-  readonly timer: NodeJS.Timeout;
-}
-
 type RequestBody = ThreadRequest extends infer R ? (R extends ThreadRequest ? Omit<R, 'id'> : never) : never;
 
 /** Creates the main thread's client of a Raft thread. Nothing runs before `start`. */
@@ -71,7 +68,7 @@ class RaftClient implements RaftHandle {
   #applied = 0;
   #appliedTimer: NodeJS.Timeout | undefined;
   readonly #requests = new Map<number, Deferred<number>>();
-  readonly #proposals = new Map<number, PendingProposal>();
+  readonly #proposals = new ProposalWaiters();
   /** The proposals of this event loop iteration. Those of the same term are sent to the thread in one message. */
   #outgoing: Uint8Array[] = [];
   #outgoingFirstId = 0;
@@ -158,20 +155,13 @@ class RaftClient implements RaftHandle {
     this.#delivered = entries.at(-1)?.logIndex ?? snapshot?.logIndex ?? this.#delivered;
     this.#onCommitted?.(defined({ entries, snapshot }));
     for (let i = 0; i < resolved.length; i += 2) {
-      this.#takeProposal(resolved[i] ?? 0)?.resolve({ logIndex: resolved[i + 1] ?? 0 });
+      this.#proposals.resolve(resolved[i] ?? 0, resolved[i + 1] ?? 0);
     }
-  }
-
-  #takeProposal(id: number): PendingProposal | undefined {
-    const proposal = this.#proposals.get(id);
-    this.#proposals.delete(id);
-    clearTimeout(proposal?.timer);
-    return proposal;
   }
 
   #rejectProposals(ids: readonly number[], record: ErrorRecord): void {
     for (const id of ids) {
-      this.#takeProposal(id)?.reject(fromErrorRecord(record));
+      this.#proposals.reject(id, fromErrorRecord(record));
     }
   }
 
@@ -210,14 +200,7 @@ class RaftClient implements RaftHandle {
       });
     }
     this.#outgoing.push(data);
-    return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => {
-        this.#proposals.delete(id);
-        const message = `the managers did not confirm the change within ${timeoutMs.toFixed(0)} ms; it may still be applied`;
-        reject(new SwarmError('deadline_exceeded', message));
-      }, timeoutMs);
-      this.#proposals.set(id, { resolve, reject, timer });
-    });
+    return this.#proposals.add(id, timeoutMs);
   }
 
   #checkProposal(data: Uint8Array): SwarmError | undefined {
@@ -241,6 +224,7 @@ class RaftClient implements RaftHandle {
       return;
     }
     this.#outgoing = [];
+    this.#proposals.endBatch();
     const packed = packItems(items);
     const command = {
       op: 'propose',
@@ -377,9 +361,7 @@ class RaftClient implements RaftHandle {
     }
     this.#failure = error;
     this.#starting?.reject(error);
-    for (const id of [...this.#proposals.keys()]) {
-      this.#takeProposal(id)?.reject(error);
-    }
+    this.#proposals.rejectAll(error);
     for (const request of this.#requests.values()) {
       request.reject(error);
     }

@@ -1,7 +1,7 @@
 import type { MessagePort } from 'node:worker_threads';
 
 import type { ErrorRecord } from '@skep/kernel';
-import { ByteReader, ByteWriter } from '@skep/raft';
+import { ByteReader, ByteWriter, type Entry } from '@skep/raft';
 
 import type { TlsMaterial } from '../../transport/tls-options.ts';
 import type {
@@ -80,12 +80,15 @@ export function unpackItems(packed: Uint8Array): readonly Uint8Array[] {
   return reader.list(() => reader.bytes());
 }
 
-export function packEntries(entries: readonly CommittedEntry[]): Uint8Array {
+const EMPTY = new Uint8Array(0);
+
+/** The application sees only the index of a membership change. */
+export function packEntries(entries: readonly Entry[]): Uint8Array {
   const writer = new ByteWriter(entries.reduce((sum, entry) => sum + entry.data.length + 24, 8));
   writer.list(entries, (entry) => {
     writer.uint(entry.logIndex);
     writer.uint(entry.term);
-    writer.bytes(entry.data);
+    writer.bytes(entry.kind === 'normal' ? entry.data : EMPTY);
   });
   return writer.written;
 }

@@ -26,7 +26,8 @@ const fdatasyncAsync = promisify(fdatasync);
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 const SPARE_NAME = 'spare.tmp';
 const FRAME_BUFFER_BYTES_MAX = 1024 * 1024;
-const ZEROS = Buffer.alloc(1024 * 1024);
+/** The kernel caches a file in folios as large as its writes, and a later write to a folio visits all of its blocks. */
+const ZEROS = Buffer.alloc(64 * 1024);
 /**
  * With O_DSYNC, a write returns when its data is durable, as if followed by fdatasync (open(2)). That needs one thread
  * pool round trip instead of two, and a disk error is reported for the write that caused it.

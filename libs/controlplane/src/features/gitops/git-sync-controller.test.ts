@@ -85,6 +85,7 @@ class Fixture {
   #ports(): GitOpsPorts<Requester> {
     const tx = {
       list: (kind: string) => (kind === 'stack' ? [...this.stacks.values()] : []),
+      find: () => [],
       byName: (_: string, name: string) => this.stacks.get(name),
       get: () => undefined,
       count: () => 0,

@@ -15,6 +15,7 @@ function start(replicas: number, node: Observations['usage']['node'] = () => und
   cluster.loops.stop();
   const monitor = new HealthMonitor({
     clock: { nowMs: () => cluster.nowMs, monotonicMs: () => cluster.nowMs },
+    timers: cluster,
     view: (fn) => fn(cluster.store.view()),
     observe: () => ({ isLeader: true, usage: { node, task: () => undefined, route: () => undefined } }),
   });
@@ -81,4 +82,24 @@ test('a port that is not allocated is a finding, although all tasks are healthy'
   cluster.loops.start();
   cluster.pass(60_000);
   expect(findings('services')).toEqual([]);
+});
+
+test('the evaluation of a very large cluster pauses, and reports the state at its start', async () => {
+  const { cluster, monitor, failNode } = start(1);
+  cluster.changeInBatches((tx) => {
+    const task = tx.list('task')[0]!;
+    for (let slot = 2; slot <= 3000; slot += 1) {
+      tx.create('task', { ...task, id: `t${String(slot)}`, slot });
+    }
+  });
+  const { logIndex } = cluster.store;
+  const reports = Promise.all([monitor.reportInSlices(), monitor.reportInSlices()]);
+  failNode();
+  await cluster.passAsync(0);
+  const [first, second] = await reports;
+  expect(first === second).toBe(true);
+  expect(first.rev).toBe(logIndex);
+  expect(first.findings.filter(({ severity }) => severity === 'error')).toEqual([]);
+  cluster.nowMs += 1000;
+  expect(monitor.report().findings.map(({ reason }) => reason.code)).toContain('node.down');
 });

@@ -1,8 +1,11 @@
 import type { ServiceState } from '@skep/health';
+import type { Steps } from '@skep/kernel';
 import type { Node, Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { serviceSummary } from '../../consensus/state/service-summary.ts';
+
+const SERVICES_PER_STEP = 200;
 
 interface Entry extends ServiceState {
   readonly tasks: readonly Task[];
@@ -17,19 +20,26 @@ export class SummaryCache {
   #logIndex = 0;
   #nodeStates = '';
 
-  services(tx: ReadTx, nodes: readonly Node[], nowMs: number): ServiceState[] {
+  *services(tx: ReadTx, nodes: readonly Node[], nowMs: number): Steps<ServiceState[]> {
     const nodeStates = nodes.map(({ id, status }) => id + status.state).join();
+    const isUnchanged = tx.logIndex === this.#logIndex;
     const isCurrent = ({ service, summary, tasks }: Entry): boolean =>
       summary.state.family === 'ok' &&
       service.schedule === undefined &&
-      (tx.logIndex === this.#logIndex || isSameList(tasks, tx.tasksByService(service.id)));
+      (isUnchanged || isSameList(tasks, tx.tasksByService(service.id)));
     const cached = nodeStates === this.#nodeStates ? this.#entries : undefined;
-    const entries = tx.list('service').map((service): Entry => {
+    const entries: Entry[] = [];
+    for (const service of tx.list('service')) {
       const entry = cached?.get(service.id);
-      return entry?.service === service && isCurrent(entry)
-        ? entry
-        : { service, tasks: tx.tasksByService(service.id), summary: serviceSummary(tx, service, nowMs) };
-    });
+      entries.push(
+        entry?.service === service && isCurrent(entry)
+          ? entry
+          : { service, tasks: tx.tasksByService(service.id), summary: serviceSummary(tx, service, nowMs) },
+      );
+      if (entries.length % SERVICES_PER_STEP === 0) {
+        yield;
+      }
+    }
     this.#entries = new Map(entries.map((entry) => [entry.service.id, entry]));
     this.#logIndex = tx.logIndex;
     this.#nodeStates = nodeStates;

@@ -30,7 +30,7 @@ export interface NotificationPorts
   extends ControllerPorts, ChangesState, WatchesState, Omit<DeliveryPorts, 'view'> {
   readonly hostname: string;
   readonly newId: () => string;
-  readonly health: () => HealthReport;
+  readonly health: () => HealthReport | Promise<HealthReport>;
 }
 
 export type NotificationLoop = ControllerLoop<NotificationController>;
@@ -107,13 +107,15 @@ export class NotificationController implements Controller {
   }
 
   async #evaluate(channels: readonly NotificationChannel[]): Promise<void> {
+    const report = await this.#ports.health();
+    this.#term.signal.throwIfAborted();
     const nowMs = this.#ports.clock.nowMs();
     if (isFromFuture(this.#observedAtMs, nowMs)) {
       this.#observations = new Map();
     }
     this.#observedAtMs = nowMs;
     const [evaluation, notified] = this.#ports.view((tx) => [
-      evaluateConditions(tx, this.#ports.health(), this.#volumeEvents.recent(nowMs), nowMs),
+      evaluateConditions(tx, report, this.#volumeEvents.recent(nowMs), nowMs),
       tx.cluster()?.notified,
     ]);
     const hasReceiver = (notice: Notice): boolean => receiversOf(notice, channels).length > 0;

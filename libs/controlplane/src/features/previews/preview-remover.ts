@@ -1,4 +1,4 @@
-import { STACK_LABEL, type Preview, type Volume } from '@skep/model';
+import type { Preview, Volume } from '@skep/model';
 import { completeRemoval } from '@skep/orchestrator/control/previews/preview-commands';
 import { activeSeedTransfers } from '@skep/orchestrator/control/previews/preview-seed';
 import type { ReadTx } from '@skep/store';
@@ -29,7 +29,7 @@ export async function removeStep<C extends Requester>(
       await ports.stacks.remove(id, ports.systemCaller());
     }
     // A service is deleted with its last task.
-    if (ports.view((tx) => tx.list('service').some(({ spec }) => spec.labels?.[STACK_LABEL] === id))) {
+    if (ports.view((tx) => tx.find('service', 'stack', id).length > 0)) {
       return false;
     }
     term.throwIfAborted();

@@ -33,8 +33,6 @@ export interface ControlPlaneOptions {
   readonly readStackCopy?: (packed: string) => string;
   /** Called when the process must exit: an entry cannot be applied, or the Raft thread failed. */
   readonly onFatal: (error: unknown) => void;
-  /** The script of the Raft thread in a bundled build. */
-  readonly raftThreadUrl?: URL;
   /** Number of log entries between state digest comparisons. Defaults to 1,000. */
   readonly digestEveryEntries?: number;
   /** The Raft tick interval, for tests. Defaults to 50 ms. */

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { SwarmError, defined, hostOf, present, type Clock } from '@skep/kernel';
 import {
   DEFAULT_DATA_PATH_PORT,
+  DEFAULT_HISTORY_RETENTION_MS,
   DEFAULT_LOG_DRIVER,
   DEFAULT_PORT_TAKEOVER_DELAY_MS,
   DEFAULT_NODE_CERT_EXPIRY_NS,
@@ -176,6 +177,7 @@ function createFirstObjects(
       portTakeoverDelayMs: DEFAULT_PORT_TAKEOVER_DELAY_MS,
       maskSensitiveValues: true,
       logDriver: DEFAULT_LOG_DRIVER,
+      historyRetentionMs: DEFAULT_HISTORY_RETENTION_MS,
       systemReserved: DEFAULT_SYSTEM_RESERVED,
     },
     {

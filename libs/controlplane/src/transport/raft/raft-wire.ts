@@ -39,7 +39,11 @@ export function linkClassOf(message: Message): LinkClass {
 
 export function encodeRaftFrame(frame: RaftFrame): Uint8Array {
   const messages = frame.kind === 'messages' ? frame.messages : [];
-  const writer = new ByteWriter(messages.reduce((sum, message) => sum + encodedBytesMax(message), 64));
+  // Small frames share Node's buffer pool, and large ones are not zeroed first.
+  const { buffer, byteOffset, length } = Buffer.allocUnsafe(
+    messages.reduce((sum, message) => sum + encodedBytesMax(message), 64),
+  );
+  const writer = new ByteWriter(new Uint8Array(buffer, byteOffset, length));
   writer.byte(KINDS.indexOf(frame.kind));
   switch (frame.kind) {
     case 'messages':

@@ -1,6 +1,6 @@
 import type { AssignmentKind } from '@skep/wire';
 
-/** IDs by kind. Every node has every peer, so composite string keys would dominate memory. */
+/** IDs by kind. */
 export class Keys {
   readonly #ids = new Map<AssignmentKind, Set<string>>();
 

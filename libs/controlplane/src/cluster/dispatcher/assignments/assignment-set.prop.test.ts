@@ -1,16 +1,13 @@
 import assert from 'node:assert';
 
+import { decodeCbor, encodeCbor } from '@skep/kernel';
 import { SESSION_LEVEL, type Task } from '@skep/model';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import type { AssignmentChange } from '@skep/wire';
-
+import { PublishedState } from '../testing/published-state.ts';
 import { SampleState, NODES, type Step } from '../testing/sample-state.ts';
 import { AssignmentSet } from './assignment-set.ts';
-import { SubscriberIndex, type Subscriber } from './subscriber-index.ts';
-import { retargetedTasks } from './task-traffic.ts';
-import { networkIdsOf } from './wire-objects.ts';
 
 const step: fc.Arbitrary<Step> = fc.record({
   kind: fc.constantFrom(
@@ -32,66 +29,71 @@ const step: fc.Arbitrary<Step> = fc.record({
   isGone: fc.boolean(),
 });
 
-/** Applies changes as an agent would. Tasks are reduced to the fields that an agent acts on. */
-function applyTo(state: Map<string, unknown>, changes: readonly AssignmentChange[]): void {
-  for (const change of changes) {
-    const key = `${change.kind}:${change.id}`;
-    if (change.op === 'remove') {
-      assert.ok(state.delete(key), `${key} was never sent`);
-    } else if (change.kind === 'task') {
-      const { desiredState, networks, nodeId, spec } = change.value;
-      state.set(key, { desiredState, networks, nodeId, container: spec.container });
-    } else {
-      state.set(key, change.value);
-    }
-  }
+/** Tasks are reduced to the fields that an agent acts on. */
+function comparable(entries: Iterable<readonly [string, unknown]>): Map<string, unknown> {
+  return new Map(
+    Array.from(entries, ([key, value]) => {
+      const { desiredState, networks, nodeId, spec } = value as Task;
+      return [
+        key,
+        key.startsWith('task:') ? { desiredState, networks, nodeId, container: spec.container } : value,
+      ];
+    }),
+  );
 }
 
-test('incremental changes sent to the affected nodes converge on the complete assignment set', () => {
+const round = fc.record({
+  steps: fc.array(step, { minLength: 1, maxLength: 6 }),
+  sessions: fc.constantFrom('stay', 'stay', 'stay', 'reconnect', 'failover'),
+});
+
+/** The other nodes have the current level. */
+const levels = fc.array(fc.constantFrom(SESSION_LEVEL, 9, 8, 0), { maxLength: NODES.length });
+
+test('incremental and resumed updates converge on the complete assignment set', () => {
+  let resumed = 0;
   fc.assert(
-    fc.property(fc.array(fc.array(step, { minLength: 1, maxLength: 6 }), { maxLength: 12 }), (rounds) => {
-      const cluster = new SampleState();
-      const subscribers = new SubscriberIndex<Subscriber>();
-      const sets = NODES.map((nodeId) => ({
-        set: new AssignmentSet(nodeId, SESSION_LEVEL),
-        known: new Map<string, unknown>(),
-      }));
-      for (const { set, known: state } of sets) {
-        applyTo(state, set.complete(cluster.assignments));
-        subscribers.upsert(set);
-      }
-      for (const round of rounds) {
-        cluster.changed = [];
-        round.forEach((next) => {
+    fc.property(fc.array(round, { maxLength: 12, size: 'max' }), levels, (rounds, nodeLevels) => {
+      const cluster = new PublishedState();
+      let receivers = NODES.map((nodeId, index) => cluster.connect(nodeId, nodeLevels[index]));
+      for (const { steps, sessions } of rounds) {
+        if (sessions === 'failover') {
+          cluster.publisher.rebuild();
+          // The first node reaches the new leader before the changes.
+          cluster.connect('early');
+          cluster.pass(10);
+        }
+        for (const next of steps) {
+          // A task never changes its node, which its value selects.
+          const value = next.kind === 'task' ? next.value - (next.value % 3) + (next.index % 3) : next.value;
           try {
-            cluster.apply(next);
+            cluster.apply({ ...next, value });
           } catch (error) {
             expect(String(error)).toContain('is now in use');
           }
-        });
-        const sent = cluster.changed.map(({ object, event }) => {
-          const { new: now } = event as { new?: Pick<Task, 'networks'> };
-          const networkIds = [
-            ...(object.formerNetworkIds ?? []),
-            ...networkIdsOf({ networks: now?.networks ?? [] }),
-          ];
-          return {
-            objects: [object, ...retargetedTasks(cluster.view, event)],
-            to: new Set(subscribers.affectedBy(cluster.view, event, networkIds)),
-          };
-        });
-        for (const { set, known: state } of sets) {
-          const changed = sent.filter(({ to }) => to.has(set)).flatMap(({ objects }) => objects);
-          applyTo(state, set.incremental(cluster.assignments, changed));
-          subscribers.upsert(set);
-          const fresh = new Map<string, unknown>();
-          applyTo(fresh, new AssignmentSet(set.nodeId, SESSION_LEVEL).complete(cluster.assignments));
-          assert.deepStrictEqual(state, fresh);
+        }
+        receivers = sessions === 'stay' ? receivers : receivers.map((each) => cluster.reconnect(each));
+        cluster.pass(1000);
+        for (const { session, held, updates } of receivers) {
+          const fresh = cluster
+            .assignmentsOf(session.nodeId, session.level)
+            .map(
+              (change) =>
+                [
+                  `${change.kind}:${change.id}`,
+                  'value' in change && decodeCbor(encodeCbor(change.value)),
+                ] as const,
+            );
+          assert.deepStrictEqual(comparable(held), comparable(fresh));
+          const count = updates.splice(0).filter(({ retained }) => retained !== undefined).length;
+          assert.ok(count === 0 || session.level === SESSION_LEVEL, 'an older agent rejects `retained`');
+          resumed += count;
         }
       }
     }),
-    { numRuns: 1000 },
+    { numRuns: 100 },
   );
+  expect(resumed).toBeGreaterThan(100);
 });
 
 test('a node gets secrets only of its own live tasks', () => {
@@ -101,8 +103,8 @@ test('a node gets secrets only of its own live tasks', () => {
   // value 1: on n2, assigned, uses secret1.
   cluster.apply({ kind: 'task', index: 1, value: 1 });
   const secretsOf = (nodeId: string): string[] =>
-    new AssignmentSet(nodeId, SESSION_LEVEL)
-      .complete(cluster.assignments)
+    cluster
+      .assignmentsOf(nodeId, SESSION_LEVEL)
       .filter(({ kind }) => kind === 'secret')
       .map(({ id }) => id);
   expect(secretsOf('n2')).toEqual(['secret1']);
@@ -112,9 +114,7 @@ test('a node gets secrets only of its own live tasks', () => {
 test('only nodes that run the proxy get certificates, and only while a domain exists', () => {
   const cluster = new SampleState();
   const keysOf = (nodeId: string, level = SESSION_LEVEL): number =>
-    new AssignmentSet(nodeId, level)
-      .complete(cluster.assignments)
-      .filter(({ kind }) => kind === 'certificate').length;
+    cluster.assignmentsOf(nodeId, level).filter(({ kind }) => kind === 'certificate').length;
   // n1 has the label that the cluster's settings select.
   [0, 1].forEach((index) => cluster.apply({ kind: 'node', index, value: index }));
   cluster.apply({ kind: 'cluster', index: 0, value: 0, isGone: true });
@@ -180,7 +180,7 @@ test('a standalone container attaches its node to the network, and its endpoint 
   cluster.apply({ kind: 'task', index: 1, value: 2 });
   cluster.apply({ kind: 'attachment', index: 1, value: 2 });
   const sentTo = (nodeId: string, level: number) =>
-    new AssignmentSet(nodeId, level).complete(cluster.assignments).flatMap((sent) => {
+    cluster.assignmentsOf(nodeId, level).flatMap((sent) => {
       const endpoint = sent.op === 'put' && sent.kind === 'endpoint' ? sent.value : undefined;
       return endpoint === undefined ? [] : [[endpoint.taskName, endpoint.aliases]];
     });
@@ -201,8 +201,8 @@ test('only the nodes on an encrypted network get the keys of others, and an olde
   NODES.forEach((_, index) => cluster.apply({ kind: 'node', index, value: 32 + index }));
   cluster.apply({ kind: 'task', index: 1, value: 2 });
   const sentTo = (nodeId: string, level: number) =>
-    new AssignmentSet(nodeId, level)
-      .complete(cluster.assignments)
+    cluster
+      .assignmentsOf(nodeId, level)
       .filter(({ kind }) => kind === 'network' || kind === 'wireguardPeer')
       .map(({ id }) => id)
       .sort();

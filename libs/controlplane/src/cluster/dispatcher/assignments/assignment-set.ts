@@ -1,14 +1,6 @@
 import { defined } from '@skep/kernel';
+import { isEncryptedNetwork, logSettingsOf, sessionSupports, type Attachment, type Task } from '@skep/model';
 import {
-  CONSOLE_ROUTE_ID,
-  isEncryptedNetwork,
-  logSettingsOf,
-  sessionSupports,
-  type Attachment,
-  type Task,
-} from '@skep/model';
-import {
-  ISOLATION_ID,
   LOG_SETTINGS_ID,
   PORT_SETTINGS_ID,
   PROXY_ASSIGNMENT_ID,
@@ -20,76 +12,55 @@ import {
 
 import { Keys } from './assignment-keys.ts';
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
-import type { DesiredObject } from './change-cache.ts';
-import {
-  ISOLATION_KINDS,
-  desiredIsolationObject,
-  hasActiveProjects,
-  hostPortTaskIds,
-  isHiddenFrom,
-  withoutMesh,
-  type IsolationKind,
-} from './isolation-assignments.ts';
+import { withFingerprint, type DesiredObject } from './change-cache.ts';
+import { desiredEndpoint } from './endpoint-assignments.ts';
+import { isHiddenFrom, withoutMesh } from './isolation-assignments.ts';
 import { scopeOf, type NodeScope } from './node-scope.ts';
 import { portSettingsOf } from './port-settings.ts';
-import {
-  PROXY_KINDS,
-  desiredProxyObject,
-  proxyIdsOf,
-  runsProxy,
-  type ProxyKind,
-} from './proxy-assignments.ts';
-import { SentPeers, withPeersFor } from './sent-peers.ts';
+import { desiredNodeProxy, runsProxy } from './proxy-assignments.ts';
 import { desiredTask } from './task-assignments.ts';
 import {
   EVERYWHERE,
-  RESTRICTED,
-  basicAuthSecretIdsOf,
   endpointId,
   networkIdsOf,
-  toAttachedEndpoint,
+  splitEndpointId,
   toWireNetwork,
   toWireService,
 } from './wire-objects.ts';
 import { desiredWireGuardPeer, hasEncryptedNetwork } from './wireguard-assignments.ts';
 
 /** The order of puts: dependencies come before tasks. Removals use the reverse order. */
-const PUT_ORDER: readonly AssignmentKind[] = [
+const PUT_ORDER = [
   'logSettings',
   'portSettings',
-  ...ISOLATION_KINDS,
   'secret',
   'config',
   'network',
-  'peer',
   'wireguardPeer',
   'service',
   'endpoint',
-  ...PROXY_KINDS,
+  'proxy',
   'task',
-];
-
-type Put = Extract<AssignmentChange, { op: 'put' }>;
+] as const;
 
 /**
- * Tracks the assignments sent to one node, and computes their difference from the desired set. It does no I/O.
- * `complete` starts from scratch. `incremental` examines only the changed objects and reaches the same result.
+ * Tracks the assignments that are specific to one node, and computes their difference from the desired set. The others
+ * are in its `AssignmentFeed`. It does no I/O. `complete` starts from scratch. `incremental` examines only the changed
+ * objects and reaches the same result.
  */
 export class AssignmentSet {
   readonly nodeId: string;
   readonly #sessionLevel: number;
-  /** Fingerprints of the sent objects, by kind and ID. Peers are in {@link #peers}. */
-  readonly #fingerprints = new Map(PUT_ORDER.map((kind) => [kind, new Map<string, string>()]));
-  readonly #peers: SentPeers;
-  #scope: NodeScope = { networkIds: new Set(), secretIds: new Set(), configIds: new Set() };
-  #runsProxy = false;
+  /** Fingerprints of the sent objects, by kind and ID. */
+  readonly #fingerprints = new Map<AssignmentKind, Map<string, string>>(
+    PUT_ORDER.map((kind) => [kind, new Map<string, string>()]),
+  );
+  #scope: NodeScope = { memberIds: [], networkIds: new Set(), secretIds: new Set(), configIds: new Set() };
   #needsPeerKeys = false;
-  #hasProjects = false;
 
   constructor(nodeId: string, sessionLevel: number) {
     this.nodeId = nodeId;
     this.#sessionLevel = sessionLevel;
-    this.#peers = new SentPeers(nodeId);
   }
 
   /** The node's networks, as of the last computed changes. */
@@ -112,21 +83,12 @@ export class AssignmentSet {
     for (const id of view.servicesOn(EVERYWHERE)) {
       keys.add('service', id);
     }
-    for (const id of view.servicesOn(RESTRICTED)) {
-      keys.add('policy', id);
-    }
-    this.#hasProjects = false;
-    this.#updateProjects(view, keys);
     this.#addScopeKeys(view, this.#scope, keys);
-    this.#runsProxy = false;
-    this.#updateProxyRole(view, keys);
+    keys.add('proxy', PROXY_ASSIGNMENT_ID);
     this.#needsPeerKeys = false;
     keys.add('wireguardPeer', this.nodeId);
     this.#updatePeerKeys(view, keys);
-    const peers = view.peers();
-    this.#peers.rebase(peers);
-    const others = peers.changes.filter(({ id }) => id !== this.nodeId);
-    return withPeersFor(this.#sessionLevel, this.#changes(view, keys, others));
+    return this.#changes(view, keys);
   }
 
   /** Returns the changes to send after the given objects changed. */
@@ -136,23 +98,11 @@ export class AssignmentSet {
     for (const object of changed) {
       isScopeStale = this.#addKeysOf(view, object, keys) || isScopeStale;
     }
-    if (changed.some(({ kind }) => kind === 'service')) {
-      // A list may have lost its last route.
-      this.#sent('users').forEach((_fingerprint, id) => keys.add('users', id));
-    }
-    if (changed.some(({ kind }) => kind !== 'task')) {
-      this.#updateProjects(view, keys);
-    }
     if (isScopeStale) {
       this.#updateScope(view, keys);
       this.#updatePeerKeys(view, keys);
     }
-    this.#updateProxyRole(view, keys);
-    const changes = withPeersFor(this.#sessionLevel, this.#changes(view, keys, []));
-    if (this.#peers.needsRebase) {
-      this.#peers.rebase(view.peers());
-    }
-    return changes;
+    return this.#changes(view, keys);
   }
 
   /** Adds the keys that depend on an object. Returns true if the node's scope may have changed. */
@@ -172,15 +122,11 @@ export class AssignmentSet {
           view.tx.get('network', object.id)?.spec.ingress === true || this.#scope.networkIds.has(object.id)
         );
       case 'node':
-        keys.add('peer', object.id);
         keys.add('wireguardPeer', object.id);
         keys.add('proxy', PROXY_ASSIGNMENT_ID);
         return false;
       case 'service':
         keys.add('service', object.id);
-        keys.add('routes', object.id);
-        keys.add('policy', object.id);
-        basicAuthSecretIdsOf(view.tx.get('service', object.id)).forEach((id) => keys.add('users', id));
         for (const task of view.tx.tasksByNode(this.nodeId)) {
           if (task.serviceId === object.id) {
             keys.add('task', task.id);
@@ -188,13 +134,10 @@ export class AssignmentSet {
         }
         return false;
       case 'secret':
-        keys.add('secret', object.id);
-        keys.add('users', object.id);
-        return false;
       case 'config':
-      case 'certificate':
         keys.add(object.kind, object.id);
         return false;
+      case 'certificate':
       case 'project':
         return false;
       case 'cluster':
@@ -202,31 +145,8 @@ export class AssignmentSet {
         keys.add('portSettings', PORT_SETTINGS_ID);
         keys.add('wireguardPeer', this.nodeId);
         keys.add('proxy', PROXY_ASSIGNMENT_ID);
-        keys.add('routes', CONSOLE_ROUTE_ID);
         this.#sent('task').forEach((_fingerprint, id) => keys.add('task', id));
         return false;
-    }
-  }
-
-  /** Adds the host-mode ports of all tasks if the cluster gets its first project or loses its last. */
-  #updateProjects(view: AssignmentView, keys: Keys): void {
-    keys.add('isolation', ISOLATION_ID);
-    if (hasActiveProjects(view.tx) !== this.#hasProjects) {
-      this.#hasProjects = !this.#hasProjects;
-      for (const id of this.#hasProjects ? hostPortTaskIds(view) : this.#sent('hostPorts').keys()) {
-        keys.add('hostPorts', id);
-      }
-    }
-  }
-
-  /** Adds all of the proxy's keys if the node starts or stops running it. */
-  #updateProxyRole(view: AssignmentView, keys: Keys): void {
-    if (runsProxy(view, this.nodeId, this.#sessionLevel) !== this.#runsProxy) {
-      this.#runsProxy = !this.#runsProxy;
-      for (const kind of PROXY_KINDS) {
-        const ids = this.#runsProxy ? proxyIdsOf(view, kind) : [...this.#sent(kind).keys()];
-        ids.forEach((id) => keys.add(kind, id));
-      }
     }
   }
 
@@ -234,12 +154,8 @@ export class AssignmentSet {
   #updatePeerKeys(view: AssignmentView, keys: Keys): void {
     if (hasEncryptedNetwork(view, this.#scope.networkIds) !== this.#needsPeerKeys) {
       this.#needsPeerKeys = !this.#needsPeerKeys;
-      for (const id of (this.#needsPeerKeys
-        ? view.peers().fingerprints
-        : this.#sent('wireguardPeer')
-      ).keys()) {
-        keys.add('wireguardPeer', id);
-      }
+      const ids = this.#needsPeerKeys ? view.tx.list('node').map(({ id }) => id) : [];
+      [...ids, ...this.#sent('wireguardPeer').keys()].forEach((id) => keys.add('wireguardPeer', id));
     }
   }
 
@@ -249,9 +165,6 @@ export class AssignmentSet {
     const isOwn = task?.nodeId === this.nodeId || this.#sent('task').has(id);
     if (isOwn) {
       keys.add('task', id);
-    }
-    if (this.#hasProjects) {
-      keys.add('hostPorts', id);
     }
     this.#addEndpointKeys(task, object, keys);
     return isOwn && this.#mayChangeScope(task, object);
@@ -303,20 +216,23 @@ export class AssignmentSet {
     }
   }
 
-  #addScopeKeys(view: AssignmentView, scope: NodeScope, keys: Keys): void {
+  #addScopeKeys(view: AssignmentView, scope: Omit<NodeScope, 'memberIds'>, keys: Keys): void {
     scope.secretIds.forEach((id) => keys.add('secret', id));
     scope.configIds.forEach((id) => keys.add('config', id));
     for (const networkId of scope.networkIds) {
       keys.add('network', networkId);
-      for (const id of view.servicesOn(networkId)) {
+      const isIngress = networkId === view.tx.ingressNetwork()?.id;
+      for (const id of view.servicesOn(isIngress ? EVERYWHERE : networkId)) {
         keys.add('service', id);
       }
-      for (const id of view.idsOnNetwork(networkId)) {
+      for (const id of isIngress ? this.#scope.memberIds : view.idsOnNetwork(networkId)) {
         keys.add('endpoint', endpointId(id, networkId));
       }
+    }
+    if (scope.networkIds.size > 0) {
       // The endpoints of removed tasks exist only in the sent set.
       for (const id of this.#sent('endpoint').keys()) {
-        if (id.endsWith(`/${networkId}`)) {
+        if (scope.networkIds.has(splitEndpointId(id).networkId)) {
           keys.add('endpoint', id);
         }
       }
@@ -327,15 +243,12 @@ export class AssignmentSet {
     return this.#fingerprints.get(kind) ?? new Map<string, string>();
   }
 
-  /** Diffs the given keys against the sent set. `peers` are included unchanged, at their position in the put order. */
-  #changes(view: AssignmentView, keys: Keys, peers: readonly AssignmentChange[]): AssignmentChange[] {
+  /** Diffs the given keys against the sent set. */
+  #changes(view: AssignmentView, keys: Keys): AssignmentChange[] {
     const puts: AssignmentChange[] = [];
     const removals: AssignmentChange[][] = [];
     for (const kind of PUT_ORDER) {
-      const sent = kind === 'peer' ? this.#peers : this.#sent(kind);
-      if (kind === 'peer') {
-        peers.forEach((peer) => puts.push(peer));
-      }
+      const sent = this.#sent(kind);
       const removed: AssignmentChange[] = [];
       for (const id of keys.of(kind)) {
         const desired = this.#desired(view, kind, id);
@@ -353,7 +266,7 @@ export class AssignmentSet {
     return [...puts, ...removals.flat()];
   }
 
-  #desired(view: AssignmentView, kind: AssignmentKind, id: string): DesiredObject | undefined {
+  #desired(view: AssignmentView, kind: (typeof PUT_ORDER)[number], id: string): DesiredObject | undefined {
     switch (kind) {
       case 'task':
         return desiredTask(view, id, { nodeId: this.nodeId, sessionLevel: this.#sessionLevel });
@@ -362,10 +275,6 @@ export class AssignmentSet {
         return this.#desiredPayload(view, kind, id);
       case 'network':
         return this.#desiredNetwork(view, id);
-      case 'peer': {
-        const node = id === this.nodeId ? undefined : view.tx.get('node', id);
-        return node === undefined ? undefined : view.shared.peer(node);
-      }
       case 'wireguardPeer':
         return sessionSupports(this.#sessionLevel, 'encryptedNetworks')
           ? desiredWireGuardPeer(view, id, { nodeId: this.nodeId, needsPeerKeys: this.#needsPeerKeys })
@@ -377,24 +286,11 @@ export class AssignmentSet {
       case 'logSettings':
       case 'portSettings':
         return this.#desiredSettings(view, kind, id);
-      default:
-        return this.#desiredRules(view, kind, id);
+      case 'proxy':
+        return runsProxy(view, this.nodeId, this.#sessionLevel)
+          ? desiredNodeProxy(view, this.nodeId, this.#sessionLevel)
+          : undefined;
     }
-  }
-
-  #desiredRules(
-    view: AssignmentView,
-    kind: IsolationKind | ProxyKind,
-    id: string,
-  ): DesiredObject | undefined {
-    if (kind === 'isolation' || kind === 'policy' || kind === 'hostPorts') {
-      return sessionSupports(this.#sessionLevel, 'isolation')
-        ? desiredIsolationObject(view, kind, id)
-        : undefined;
-    }
-    return this.#runsProxy
-      ? desiredProxyObject(view, kind, id, { nodeId: this.nodeId, sessionLevel: this.#sessionLevel })
-      : undefined;
   }
 
   #desiredSettings(
@@ -414,7 +310,9 @@ export class AssignmentSet {
   #desiredService(view: AssignmentView, id: string): DesiredObject | undefined {
     const service = view.tx.get('service', id);
     const { networkIds } = this.#scope;
-    const wire = service && toWireService(service, { networkIds, sessionLevel: this.#sessionLevel });
+    const ingressId = view.tx.ingressNetwork()?.id;
+    const wire =
+      service && toWireService(service, { networkIds, ingressId, sessionLevel: this.#sessionLevel });
     const value = wire && isHiddenFrom(view.tx, wire.name, this.#sessionLevel) ? withoutMesh(wire) : wire;
     return value && withFingerprint({ op: 'put', kind: 'service', id, value });
   }
@@ -450,32 +348,13 @@ export class AssignmentSet {
     return { change: { op: 'put', kind, id, value }, fingerprint: String(object.version) };
   }
 
+  /** The feed has the endpoints of the other nodes on the ingress network. */
   #desiredEndpoint(view: AssignmentView, id: string): DesiredObject | undefined {
-    const slash = id.indexOf('/');
-    const networkId = id.slice(slash + 1);
-    if (!this.#scope.networkIds.has(networkId)) {
-      return undefined;
-    }
-    const memberId = id.slice(0, slash);
-    const task = view.tx.get('task', memberId);
-    if (task !== undefined) {
-      const isHidden = isHiddenFrom(view.tx, task.serviceName, this.#sessionLevel);
-      if (isHidden && view.tx.get('network', networkId)?.spec.ingress === true) {
-        return undefined;
-      }
-      const node = view.tx.get('node', task.nodeId ?? '');
-      const service = view.tx.get('service', task.serviceId);
-      return view.shared.endpoint(id, task, { networkId, node, service, sessionLevel: this.#sessionLevel });
-    }
-    const attachment = view.tx.get('attachment', memberId);
-    const value =
-      attachment === undefined
-        ? undefined
-        : toAttachedEndpoint(attachment, { networkId, sessionLevel: this.#sessionLevel });
-    return value === undefined ? undefined : withFingerprint({ op: 'put', kind: 'endpoint', id, value });
+    const { networkId } = splitEndpointId(id);
+    const desired = this.#scope.networkIds.has(networkId)
+      ? desiredEndpoint(view, id, this.#sessionLevel)
+      : undefined;
+    const isRemote = desired?.change.kind === 'endpoint' && desired.change.value.nodeId !== this.nodeId;
+    return isRemote && networkId === view.tx.ingressNetwork()?.id ? undefined : desired;
   }
-}
-
-function withFingerprint(change: Put): DesiredObject {
-  return { change, fingerprint: JSON.stringify(change.value) };
 }

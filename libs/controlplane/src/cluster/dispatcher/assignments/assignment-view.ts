@@ -1,7 +1,6 @@
 import type { ReadTx } from '@skep/store';
 
 import type { ChangeCache } from './change-cache.ts';
-import type { PeerList } from './sent-peers.ts';
 
 /** The applied state and the indexes from which assignments are computed. */
 export interface AssignmentView {
@@ -10,7 +9,6 @@ export interface AssignmentView {
   readonly idsOnNetwork: (networkId: string) => Iterable<string>;
   /** IDs of the services that are reachable on a network, or on every node for `EVERYWHERE`. See `reachOf`. */
   readonly servicesOn: (networkId: string) => Iterable<string>;
-  readonly peers: () => PeerList;
   /** Changes already computed for other nodes. */
   readonly shared: ChangeCache;
 }

@@ -6,7 +6,7 @@ import type { AssignmentChange } from '@skep/wire';
 import { taskRoleOf } from '@skep/model/staged-update';
 import { hostnamesOf } from './task-hostnames.ts';
 import { endpointTrafficOf } from './task-traffic.ts';
-import { toWireEndpoint, toWirePeer } from './wire-objects.ts';
+import { toWireEndpoint } from './wire-objects.ts';
 
 /** A put with a fingerprint that changes whenever the object must be resent. */
 export interface DesiredObject {
@@ -14,8 +14,25 @@ export interface DesiredObject {
   readonly fingerprint: string;
 }
 
-/** The kinds of which all nodes get the same change object. */
-const SHARED_KINDS: ReadonlySet<string> = new Set(['peer', 'endpoint', 'routes', 'users', 'certificate']);
+export function withFingerprint(change: DesiredObject['change']): DesiredObject {
+  return { change, fingerprint: JSON.stringify(change.value) };
+}
+
+/** The kinds of which each node gets its own change object. */
+const UNSHARED_KINDS: ReadonlySet<string> = new Set(['task', 'secret', 'config', 'network', 'service']);
+const encoded = new WeakMap<AssignmentChange, Uint8Array>();
+
+/** Encodes a change, only once if many nodes get it. */
+export function encodeChange(change: AssignmentChange): Uint8Array {
+  let bytes = encoded.get(change);
+  if (bytes === undefined) {
+    bytes = encodeCbor(change);
+    if (!UNSHARED_KINDS.has(change.kind)) {
+      encoded.set(change, bytes);
+    }
+  }
+  return bytes;
+}
 
 interface EndpointContext {
   readonly networkId: string;
@@ -30,12 +47,11 @@ interface CacheEntry {
 }
 
 /**
- * Caches the changes that many nodes receive, so that each is built and encoded once. Clear it after all sessions are
+ * Caches the endpoints that many nodes receive, so that each is built and encoded once. Clear it after all sessions are
  * flushed.
  */
 export class ChangeCache {
   /** By object ID. An entry is valid while its sources are the same objects. */
-  readonly #peers = new Map<string, CacheEntry>();
   readonly #endpoints = new Map<string, CacheEntry>();
   /** The same for agents that do not accept `aliases`. */
   readonly #plainEndpoints = new Map<string, CacheEntry>();
@@ -45,28 +61,17 @@ export class ChangeCache {
   readonly #targetedEndpoints = new Map<string, CacheEntry>();
   /** The endpoints of tasks outside the live set of a staged update. */
   readonly #withheldEndpoints = new Map<string, CacheEntry>();
-  readonly #encoded = new Map<AssignmentChange | string, Uint8Array>();
 
   clear(): void {
-    this.#peers.clear();
     this.#endpoints.clear();
     this.#plainEndpoints.clear();
     this.#lostEndpoints.clear();
     this.#targetedEndpoints.clear();
     this.#withheldEndpoints.clear();
-    this.#encoded.clear();
   }
 
-  peer(node: Node): DesiredObject | undefined {
-    return memoize(this.#peers, node.id, [node], () => {
-      const value = toWirePeer(node);
-      return value === undefined
-        ? undefined
-        : {
-            change: { op: 'put', kind: 'peer', id: node.id, value },
-            fingerprint: `${value.hostname}|${value.addr}|${String(value.isReady)}|${value.otherAddrs?.join() ?? ''}`,
-          };
-    });
+  encode(change: AssignmentChange): Uint8Array {
+    return encodeChange(change);
   }
 
   /** `id` is that of the endpoint, `node` that of the task, and `sessionLevel` that of the receiving agent. */
@@ -140,19 +145,6 @@ export class ChangeCache {
             ].join('|'),
           };
     });
-  }
-
-  encode(change: AssignmentChange): Uint8Array {
-    if (!SHARED_KINDS.has(change.kind)) {
-      return encodeCbor(change);
-    }
-    const key = change.op === 'put' ? change : `${change.kind}:${change.id}`;
-    let bytes = this.#encoded.get(key);
-    if (bytes === undefined) {
-      bytes = encodeCbor(change);
-      this.#encoded.set(key, bytes);
-    }
-    return bytes;
   }
 }
 

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { SESSION_LEVEL } from '@skep/model';
 
 import { SampleState } from '../testing/sample-state.ts';
-import { AssignmentSet } from './assignment-set.ts';
 
 /** Returns a cluster with one service that has a domain and a mesh port, and its task on n3. */
 function clusterWith(name: string, labels: Record<string, string> = {}): SampleState {
@@ -27,7 +26,7 @@ function clusterWith(name: string, labels: Record<string, string> = {}): SampleS
 
 function sentTo(cluster: SampleState, level: number): string[] {
   const related = new Set(['isolation', 'policy', 'routes', 'endpoint', 'task']);
-  return new AssignmentSet('n3', level).complete(cluster.assignments).flatMap((change) => {
+  return cluster.assignmentsOf('n3', level).flatMap((change) => {
     const hasMesh = change.op === 'put' && change.kind === 'service' && change.value.ingressPorts.length > 0;
     return hasMesh ? 'mesh' : related.has(change.kind) ? change.kind : [];
   });
@@ -35,25 +34,25 @@ function sentTo(cluster: SampleState, level: number): string[] {
 
 test('a cluster without projects and policies sends nothing about isolation', () => {
   for (const level of [9, SESSION_LEVEL]) {
-    expect(sentTo(clusterWith('web'), level)).toEqual(['mesh', 'endpoint', 'routes', 'task']);
+    expect(sentTo(clusterWith('web'), level)).toEqual(['routes', 'mesh', 'endpoint', 'task']);
   }
 });
 
 test("an older agent receives neither access to a project's service nor its task", () => {
   const cluster = clusterWith('red--web');
-  expect(sentTo(cluster, SESSION_LEVEL)).toEqual(['isolation', 'mesh', 'endpoint', 'routes', 'task']);
+  expect(sentTo(cluster, SESSION_LEVEL)).toEqual(['isolation', 'routes', 'mesh', 'endpoint', 'task']);
   expect(sentTo(cluster, 9)).toEqual([]);
 });
 
 test('a policy arrives before its task, which an older agent does not get', () => {
   const cluster = clusterWith('web', { 'skep.network.allow-to': 'none' });
   expect(sentTo(cluster, SESSION_LEVEL)).toEqual([
-    'isolation',
     'policy',
+    'isolation',
+    'routes',
     'mesh',
     'endpoint',
-    'routes',
     'task',
   ]);
-  expect(sentTo(cluster, 9)).toEqual(['mesh', 'endpoint', 'routes']);
+  expect(sentTo(cluster, 9)).toEqual(['routes', 'mesh', 'endpoint']);
 });

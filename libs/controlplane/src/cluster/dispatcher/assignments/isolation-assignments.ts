@@ -21,11 +21,11 @@ import {
 } from '@skep/wire';
 
 import type { AssignmentView } from './assignment-view.ts';
-import type { DesiredObject } from './change-cache.ts';
+import { withFingerprint, type DesiredObject } from './change-cache.ts';
 import { RESTRICTED, ROUTED, isLive } from './wire-objects.ts';
 
 export const ISOLATION_KINDS = ['isolation', 'policy', 'hostPorts'] as const;
-export type IsolationKind = (typeof ISOLATION_KINDS)[number];
+type IsolationKind = (typeof ISOLATION_KINDS)[number];
 
 const isActive = ({ name, isRemoved }: Project): boolean => name !== DEFAULT_PROJECT && isRemoved !== true;
 
@@ -142,30 +142,16 @@ function changeOf(
   }
 }
 
-/** All nodes get the same objects, so each is built once per flush. */
-const built = new WeakMap<AssignmentView, Map<string, DesiredObject | undefined>>();
-
 export function desiredIsolationObject(
   view: AssignmentView,
   kind: IsolationKind,
   id: string,
 ): DesiredObject | undefined {
-  const cache = built.get(view) ?? new Map<string, DesiredObject | undefined>();
-  const key = `${kind}:${id}`;
-  if (!cache.has(key)) {
-    const change = changeOf(view, kind, id);
-    built.set(view, cache.set(key, change && { change, fingerprint: JSON.stringify(change.value) }));
-  }
-  return cache.get(key);
+  const change = changeOf(view, kind, id);
+  return change && withFingerprint(change);
 }
 
-const tasksWithHostPorts = new WeakMap<AssignmentView, string[]>();
-
 /** Returns the IDs that a `hostPorts` assignment can have while projects exist. */
-export function hostPortTaskIds(view: AssignmentView): readonly string[] {
-  const ids =
-    tasksWithHostPorts.get(view) ??
-    view.tx.list('task').flatMap((task) => (hostPortsOf(task).length === 0 ? [] : [task.id]));
-  tasksWithHostPorts.set(view, ids);
-  return ids;
+export function hostPortTaskIds({ tx }: AssignmentView): string[] {
+  return tx.list('task').flatMap((task) => (hostPortsOf(task).length === 0 ? [] : [task.id]));
 }

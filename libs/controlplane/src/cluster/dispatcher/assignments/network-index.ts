@@ -2,7 +2,6 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 
 import type { AssignmentView, ChangedObject } from './assignment-view.ts';
 import type { ChangeCache } from './change-cache.ts';
-import { peerList } from './sent-peers.ts';
 import { networkIdsOf, reachOf } from './wire-objects.ts';
 
 /** Indexes object IDs by network, for the {@link AssignmentView} queries that the store has no index for. */
@@ -22,7 +21,7 @@ export class NetworkIndex {
       former.length === networkIds.length &&
       former.every((networkId, position) => networkId === networkIds[position]);
     if (!isSame) {
-      former.forEach((networkId) => this.#idsByNetwork.get(networkId)?.delete(id));
+      former.forEach((networkId) => this.#leave(id, networkId));
       this.#add(id, networkIds);
     }
     return former;
@@ -34,6 +33,13 @@ export class NetworkIndex {
 
   idsOn(networkId: string): Iterable<string> {
     return this.#idsByNetwork.get(networkId) ?? [];
+  }
+
+  #leave(id: string, networkId: string): void {
+    const ids = this.#idsByNetwork.get(networkId);
+    if (ids?.delete(id) === true && ids.size === 0) {
+      this.#idsByNetwork.delete(networkId);
+    }
   }
 
   #add(id: string, networkIds: readonly string[]): void {
@@ -66,7 +72,6 @@ export function assignmentView(
     tx,
     idsOnNetwork: (networkId) => members.idsOn(networkId),
     servicesOn: (networkId) => services.idsOn(networkId),
-    peers: peerList(shared, () => tx.list('node')),
     shared,
   };
 }

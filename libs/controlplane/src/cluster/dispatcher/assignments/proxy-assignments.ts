@@ -27,8 +27,9 @@ import type { DesiredObject } from './change-cache.ts';
 import { isHiddenFrom, routeAccessOf } from './isolation-assignments.ts';
 import { ROUTED, basicAuthSecretIdsOf, guardedBy } from './wire-objects.ts';
 
-export const PROXY_KINDS = ['proxy', 'certificate', 'users', 'routes'] as const;
-export type ProxyKind = (typeof PROXY_KINDS)[number];
+/** The kinds that are the same for all nodes that run the proxy. */
+export const ROUTING_KINDS = ['certificate', 'users', 'routes'] as const;
+type RoutingKind = (typeof ROUTING_KINDS)[number];
 
 /** Whether a node runs the proxy: the settings select it, and a domain exists. */
 export function runsProxy(view: AssignmentView, nodeId: string, sessionLevel: number): boolean {
@@ -44,10 +45,8 @@ export function runsProxy(view: AssignmentView, nodeId: string, sessionLevel: nu
 }
 
 /** Returns the IDs that a proxy node can have of a kind. */
-export function proxyIdsOf(view: AssignmentView, kind: ProxyKind): string[] {
+export function routingIdsOf(view: AssignmentView, kind: RoutingKind): string[] {
   switch (kind) {
-    case 'proxy':
-      return [PROXY_ASSIGNMENT_ID];
     case 'routes':
       return [CONSOLE_ROUTE_ID, ...view.servicesOn(ROUTED)];
     case 'users':
@@ -58,18 +57,16 @@ export function proxyIdsOf(view: AssignmentView, kind: ProxyKind): string[] {
 }
 
 /** Returns an assignment of a node that runs the proxy. */
-export function desiredProxyObject(
+export function desiredRoutingObject(
   view: AssignmentView,
-  kind: ProxyKind,
+  kind: RoutingKind,
   id: string,
-  { nodeId, sessionLevel }: { readonly nodeId: string; readonly sessionLevel: number },
+  sessionLevel: number,
 ): DesiredObject | undefined {
   const hasUserLists = sessionSupports(sessionLevel, 'userLists');
   switch (kind) {
     case 'certificate':
       return memoize(converted, view.tx.get('certificate', id), desiredCertificate);
-    case 'proxy':
-      return desiredNodeProxy(view, nodeId, sessionLevel);
     case 'users': {
       const [serviceId] = view.servicesOn(guardedBy(id));
       return hasUserLists && serviceId !== undefined
@@ -93,7 +90,8 @@ export function desiredProxyObject(
   }
 }
 
-function desiredNodeProxy(
+/** Returns the settings of a node that runs the proxy. */
+export function desiredNodeProxy(
   { tx }: AssignmentView,
   nodeId: string,
   sessionLevel: number,

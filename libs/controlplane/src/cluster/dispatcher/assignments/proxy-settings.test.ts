@@ -4,7 +4,6 @@ import { SESSION_LEVEL, proxySettingsOf } from '@skep/model';
 
 import { aCluster } from '../../loops/testing/mini-cluster.ts';
 import { SampleState } from '../testing/sample-state.ts';
-import { AssignmentSet } from './assignment-set.ts';
 
 test('only a drained node is draining, and an older agent gets none of the newer settings', () => {
   const cluster = new SampleState();
@@ -14,8 +13,8 @@ test('only a drained node is draining, and an older agent gets none of the newer
   // n2 is drained.
   [0, 12].forEach((value, index) => cluster.apply({ kind: 'node', index, value }));
   const sentTo = (nodeId: string, level: number) =>
-    new AssignmentSet(nodeId, level)
-      .complete(cluster.assignments)
+    cluster
+      .assignmentsOf(nodeId, level)
       .flatMap((change) => (change.op === 'put' && change.kind === 'proxy' ? [change.value] : []));
   expect(sentTo('n1', SESSION_LEVEL)).toEqual([proxy]);
   expect(sentTo('n2', SESSION_LEVEL)).toEqual([{ ...proxy, isDraining: true }]);

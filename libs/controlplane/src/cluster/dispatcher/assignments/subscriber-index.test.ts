@@ -36,7 +36,7 @@ describe('with 100 nodes, 10 of them on a network', () => {
     ['the report of a task without networks', 0, [alone, runs]],
     ['a new task without networks', 1, [alone]],
     ['the report of a task on the network', 10, [onNetwork, runs]],
-    ['another node', 100, [{ kind: 'node', index: 1, value: 0 }]],
+    ['a node with a WireGuard key', 100, [{ kind: 'node', index: 1, value: 32 }]],
     [
       'the next session of a node',
       0,

@@ -1,29 +1,11 @@
 import { isDeepEqual } from '@skep/kernel';
-import {
-  logSettingsOf,
-  sessionLevelOf,
-  stopSettingsOf,
-  type Cluster,
-  type Node,
-  type Service,
-  type Task,
-} from '@skep/model';
-import { otherAddressesOf } from '@skep/model/node-addresses';
+import { logSettingsOf, stopSettingsOf, type Cluster, type Node, type Service, type Task } from '@skep/model';
 import { isAwaitingPort } from '@skep/model/port-readiness';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
-import { extraAddressesOf, hasActiveProjects, haveSameHostPorts } from './isolation-assignments.ts';
 import { portSettingsOf } from './port-settings.ts';
 import { defaultHostnameOf } from './task-hostnames.ts';
-import {
-  EVERYWHERE,
-  RESTRICTED,
-  ROUTED,
-  isAssigned,
-  isLive,
-  reachOf,
-  receivesTraffic,
-} from './wire-objects.ts';
+import { EVERYWHERE, RESTRICTED, ROUTED, isAssigned, isLive, networkIdsOf, reachOf } from './wire-objects.ts';
 import { keyRotationOf, wireGuardLabelOf } from './wireguard-assignments.ts';
 
 /** A node that receives changes, with its networks as of the last assignments sent. */
@@ -32,14 +14,14 @@ export interface Subscriber {
   readonly networkIds: ReadonlySet<string>;
 }
 
-type TasksOfServices = Pick<ReadTx, 'tasksByService' | 'list'>;
+type TasksOfServices = Pick<ReadTx, 'tasksByService' | 'ingressNetwork'>;
 
 interface Placed {
   readonly nodeId?: string | undefined;
 }
 
 /**
- * Finds the nodes that a change affects, so that its cost does not grow with the size of the cluster. A node that is
+ * Finds the nodes whose own assignments a change affects, so that its cost does not grow with the size of the cluster. A node that is
  * omitted would compute an empty diff.
  */
 export class SubscriberIndex<L extends Subscriber> {
@@ -85,36 +67,35 @@ export class SubscriberIndex<L extends Subscriber> {
     }
   }
 
+  all(): Iterable<L> {
+    return this.#byNode.values();
+  }
+
   /** Returns the affected subscribers. `networkIds` are the current and former networks of the task or container. */
   affectedBy(tx: TasksOfServices, event: StoreEvent, networkIds: Iterable<string>): Iterable<L> {
     switch (event.kind) {
       case 'task':
-        return this.#ofTask(tx, event, networkIds);
+        return affectsAssignments(event.old, event.new) ? this.#ofMember(tx, event, networkIds) : [];
       case 'attachment':
-        return this.#ofMember(event, networkIds);
+        return this.#ofMember(tx, event, networkIds);
+      case 'network':
+        return [event.old, event.new].some((network) => network?.spec.ingress)
+          ? this.#byNode.values()
+          : (this.#byNetwork.get(event.id) ?? []);
       case 'service':
         return this.#ofService(tx, event);
       case 'node':
-        return isSamePeer(event.old, event.new) ? this.#ofNodeSpec(event) : this.#byNode.values();
+        return wireGuardLabelOf(event.old) === wireGuardLabelOf(event.new)
+          ? this.#ofNodeSpec(event)
+          : this.#byNode.values();
       case 'cluster':
         return hasSameSettings(event.old, event.new) ? [] : this.#byNode.values();
       case 'certificate':
-        return event.old?.bundle?.chainPem === event.new?.bundle?.chainPem ? [] : this.#byNode.values();
+      case 'project':
+        return [];
       default:
         return this.#byNode.values();
     }
-  }
-
-  /** While projects exist, every node must know the host-mode ports of all tasks. */
-  #ofTask(
-    tx: TasksOfServices,
-    event: { readonly old?: Task; readonly new?: Task },
-    networkIds: Iterable<string>,
-  ): Iterable<L> {
-    if (!haveSameHostPorts(event.old, event.new) && hasActiveProjects(tx)) {
-      return this.#byNode.values();
-    }
-    return affectsAssignments(event.old, event.new) ? this.#ofMember(event, networkIds) : [];
   }
 
   /** A node's labels decide whether it runs the proxy, and its availability whether that is draining. */
@@ -136,6 +117,7 @@ export class SubscriberIndex<L extends Subscriber> {
 
   /** Returns the node of a task or container, and all nodes on its networks. */
   #ofMember(
+    tx: TasksOfServices,
     { old: before, new: after }: { readonly old?: Placed; readonly new?: Placed },
     networkIds: Iterable<string>,
   ): Set<L> {
@@ -143,29 +125,42 @@ export class SubscriberIndex<L extends Subscriber> {
     for (const nodeId of [before?.nodeId, after?.nodeId]) {
       this.#addNode(affected, nodeId);
     }
-    this.#addNetworks(affected, networkIds);
+    this.#addNetworks(tx, affected, networkIds);
     return affected;
   }
 
   /**
-   * A service affects the nodes on its networks. Its ingress ports, domains and policy affect all nodes, and its host ports, stop settings and
-   * digests the nodes of its tasks.
+   * A service affects the nodes on its networks. Its ingress ports affect all nodes, and its domains, policy, host ports,
+   * stop settings and digests the nodes of its tasks.
    */
   #ofService(
     tx: TasksOfServices,
     { id, old: before, new: after }: { readonly id: string; readonly old?: Service; readonly new?: Service },
   ): Iterable<L> {
     const reach = [before, after].flatMap((service) => (service === undefined ? [] : reachOf(service)));
-    if ([EVERYWHERE, ROUTED, RESTRICTED].some((each) => reach.includes(each))) {
+    if (reach.includes(EVERYWHERE)) {
       return this.#byNode.values();
     }
     const affected = new Set<L>();
-    this.#addNetworks(affected, reach);
+    this.#addNetworks(tx, affected, reach);
     const hasHostPorts = [before, after].some((service) => service?.spec.endpoint?.ports !== undefined);
     const [was, is] = [before, after].map(
       (service) => service && stopSettingsOf(service.spec.task.container),
     );
-    if (hasHostPorts || !isDeepEqual(was, is) || !isDeepEqual(before?.imageDigests, after?.imageDigests)) {
+    if (reach.includes(ROUTED) || reach.includes(RESTRICTED)) {
+      for (const task of tx.tasksByService(id).filter(isAssigned)) {
+        this.#addNode(affected, task.nodeId);
+        this.#addNetworks(
+          tx,
+          affected,
+          isLive(task) ? networkIdsOf(task).filter((each) => !reach.includes(each)) : [],
+        );
+      }
+    } else if (
+      hasHostPorts ||
+      !isDeepEqual(was, is) ||
+      !isDeepEqual(before?.imageDigests, after?.imageDigests)
+    ) {
       tx.tasksByService(id).forEach(({ nodeId }) => {
         this.#addNode(affected, nodeId);
       });
@@ -180,30 +175,15 @@ export class SubscriberIndex<L extends Subscriber> {
     }
   }
 
-  #addNetworks(affected: Set<L>, networkIds: Iterable<string>): void {
+  /** Skips the ingress network, whose endpoints the other nodes get from their feed. */
+  #addNetworks(tx: TasksOfServices, affected: Set<L>, networkIds: Iterable<string>): void {
+    const ingressId = tx.ingressNetwork()?.id;
     for (const id of networkIds) {
-      this.#byNetwork.get(id)?.forEach((subscriber) => affected.add(subscriber));
+      if (id !== ingressId) {
+        this.#byNetwork.get(id)?.forEach((subscriber) => affected.add(subscriber));
+      }
     }
   }
-}
-
-/**
- * Whether a node is unchanged for its peers. That is the common case after a failover, when every node opens a new
- * session.
- */
-function isSamePeer(before: Node | undefined, after: Node | undefined): boolean {
-  return (
-    before !== undefined &&
-    after !== undefined &&
-    before.status.addr === after.status.addr &&
-    before.dataPathAddr === after.dataPathAddr &&
-    isDeepEqual(otherAddressesOf(before), otherAddressesOf(after)) &&
-    isDeepEqual(extraAddressesOf(before), extraAddressesOf(after)) &&
-    sessionLevelOf(before.description) === sessionLevelOf(after.description) &&
-    wireGuardLabelOf(before) === wireGuardLabelOf(after) &&
-    before.description?.hostname === after.description?.hostname &&
-    receivesTraffic(before) === receivesTraffic(after)
-  );
 }
 
 /** Whether the cluster settings that nodes receive are unchanged. */

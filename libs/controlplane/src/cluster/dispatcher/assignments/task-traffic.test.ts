@@ -4,7 +4,6 @@ import { SESSION_LEVEL, type Service, type ServiceSpec, type Task } from '@skep/
 
 import { aCluster } from '../../loops/testing/mini-cluster.ts';
 import { SampleState } from '../testing/sample-state.ts';
-import { AssignmentSet } from './assignment-set.ts';
 import { ChangeCache } from './change-cache.ts';
 import { endpointTrafficOf, portCheckOf } from './task-traffic.ts';
 import { toWireService } from './wire-objects.ts';
@@ -79,7 +78,7 @@ test('an older agent receives none of the fields for port readiness', () => {
   cluster.put('task', task);
   const fields = ['portCheck', 'targets', 'isAwaitingPort', 'ranks', 'retriesRequests', 'listening'];
   const sentTo = (level: number) => {
-    const text = JSON.stringify(new AssignmentSet('n1', level).complete(cluster.assignments));
+    const text = JSON.stringify(cluster.assignmentsOf('n1', level));
     return [...fields, 'expectedPorts'].filter((field) => text.includes(`"${field}"`));
   };
   expect([sentTo(SESSION_LEVEL), sentTo(9)]).toEqual([fields, []]);

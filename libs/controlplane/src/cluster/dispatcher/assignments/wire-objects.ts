@@ -150,7 +150,15 @@ export function reachOf(service: Service): string[] {
 /** Converts a service for a node on `networkIds` with the given session level. Undefined if it is unreachable there. */
 export function toWireService(
   service: Service,
-  { networkIds, sessionLevel }: { readonly networkIds: ReadonlySet<string>; readonly sessionLevel: number },
+  {
+    networkIds,
+    ingressId,
+    sessionLevel,
+  }: {
+    readonly networkIds: ReadonlySet<string>;
+    readonly ingressId?: string | undefined;
+    readonly sessionLevel: number;
+  },
 ): WireService | undefined {
   const { endpoint } = service;
   if (endpoint === undefined) {
@@ -165,7 +173,11 @@ export function toWireService(
     .filter(({ networkId }) => networkIds.has(networkId))
     .map(({ networkId, address }) => ({ networkId, address: addressOf(address) }));
   const evenPorts = evenPortsOf({ labels: service.spec.labels, ports: ingressPorts });
-  if (ingressPorts.length === 0 && joined.length === 0 && virtualIps.length === 0) {
+  // No traffic uses the VIPs of the ingress network.
+  if (
+    ingressPorts.length + joined.length === 0 &&
+    virtualIps.every(({ networkId }) => networkId === ingressId)
+  ) {
     return undefined;
   }
   return {
@@ -234,6 +246,11 @@ function withoutNewFields(container: ContainerSpec): ContainerSpec {
 
 export function endpointId(taskId: string, networkId: string): string {
   return `${taskId}/${networkId}`;
+}
+
+export function splitEndpointId(id: string): { readonly memberId: string; readonly networkId: string } {
+  const slash = id.indexOf('/');
+  return { memberId: id.slice(0, slash), networkId: id.slice(slash + 1) };
 }
 
 /** Undefined when the task has no address there, is not placed, or has ended. */

@@ -5,6 +5,8 @@ import { AssignmentsAssembler, ManagerMessage, decodeFrame, type Assignments } f
 import { expect, test, vi } from 'vitest';
 
 import { HIGH_WATER_BYTES, type Channel } from '../../../transport/channel.ts';
+import { AssignmentFeeds } from '../assignments/assignment-feed.ts';
+import { ChangeCache } from '../assignments/change-cache.ts';
 import { SampleState } from '../testing/sample-state.ts';
 import { AgentSession } from './agent-session.ts';
 
@@ -32,18 +34,24 @@ function connect(cluster: SampleState, level = SESSION_LEVEL) {
     certificateRole: 'worker',
     level,
   });
+  const feeds = new AssignmentFeeds();
+  const flush = (): void => {
+    while (!session.flush(cluster.assignments, feeds)) {
+      // The feed is built in steps.
+    }
+  };
   const drain = (): Assignments[] => {
     do {
       link.queuedBytes = 0;
       session.unblock();
-      session.flush(cluster.assignments);
+      flush();
     } while (link.queuedBytes > 0);
     const assembler = new AssignmentsAssembler();
     return messages
       .map((message) => (message.t === 'assignmentsPart' ? assembler.add(message) : message))
       .filter((message) => message?.t === 'assignments');
   };
-  return { session, link, messages, drain };
+  return { session, link, messages, flush, drain };
 }
 
 /** Each service has 32 routes, and all share a secret with 1,000 users. */
@@ -134,10 +142,9 @@ test('tasks with large specs are encoded as the agent reads them, and arrive as 
   range(80).forEach((index) => cluster.apply({ kind: 'task', index, value: 1 }));
   const spec = { container: { image: 'busybox', env: [`A=${'x'.repeat(100_000)}`] } };
   cluster.view.list('task').forEach((task) => cluster.put('task', { ...task, spec }));
-  const { session, link, drain } = connect(cluster);
-  const view = cluster.assignments;
-  const encode = vi.spyOn(view.shared, 'encode');
-  session.flush(view);
+  const { session, link, flush, drain } = connect(cluster);
+  const encode = vi.spyOn(ChangeCache.prototype, 'encode');
+  flush();
   expect(encode.mock.calls.filter(([{ kind }]) => kind === 'task')).toHaveLength(11);
   cluster.run((tx) => tx.remove('task', 'task79'));
   session.enqueue({ kind: 'task', id: 'task79' });

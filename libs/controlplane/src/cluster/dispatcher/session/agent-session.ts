@@ -9,8 +9,11 @@ import {
 } from '@skep/wire';
 
 import type { Channel } from '../../../transport/channel.ts';
+import type { AssignmentFeed, AssignmentFeeds } from '../assignments/assignment-feed.ts';
 import { AssignmentSet } from '../assignments/assignment-set.ts';
 import type { ChangedObject, AssignmentView } from '../assignments/assignment-view.ts';
+import { FeedReader } from '../assignments/feed-reader.ts';
+import { runsProxy } from '../assignments/proxy-assignments.ts';
 import { FrameQueue } from './frame-queue.ts';
 import { splitLegacyUpdate } from './legacy-updates.ts';
 import { SessionStreams } from './session-streams.ts';
@@ -34,10 +37,13 @@ export class AgentSession {
   readonly streams: SessionStreams;
   readonly #channel: Channel;
   readonly #assignments: AssignmentSet;
+  readonly #reader: FeedReader;
   /** Bulk data waits in these queues, and all other messages overtake it. */
   readonly #assignmentFrames: FrameQueue;
   readonly #streamFrames: FrameQueue;
   #sequence = 0;
+  /** The version of the last update. */
+  #version = '';
   #changed: ChangedObject[] = [];
   #needsComplete = true;
   #streamAckMs = -Infinity;
@@ -54,6 +60,8 @@ export class AgentSession {
     readonly epoch: number;
     readonly certificateRole: NodeRole;
     readonly level: number;
+    /** The version of the assignments that the agent has from an earlier session. */
+    readonly holds?: string | undefined;
   }) {
     this.#channel = options.channel;
     this.nodeId = options.nodeId;
@@ -63,6 +71,7 @@ export class AgentSession {
     this.#sentRole = options.certificateRole;
     this.level = options.level;
     this.#assignments = new AssignmentSet(options.nodeId, options.level);
+    this.#reader = new FeedReader(options.nodeId, options.level, options.holds);
     this.#assignmentFrames = new FrameQueue(options.channel);
     this.#streamFrames = new FrameQueue(options.channel);
     this.streams = new SessionStreams((message) => {
@@ -77,6 +86,11 @@ export class AgentSession {
   /** The node's networks, as of the last assignments sent. */
   get networkIds(): ReadonlySet<string> {
     return this.#assignments.networkIds;
+  }
+
+  /** The feed of the last assignments sent. */
+  get feed(): AssignmentFeed | undefined {
+    return this.#reader.feed;
   }
 
   post(message: ManagerMessage): void {
@@ -120,25 +134,36 @@ export class AgentSession {
     this.#streamFrames.flush();
   }
 
-  /** Sends the pending assignments, unless the connection is under backpressure. */
-  flush(view: AssignmentView): void {
+  /**
+   * Sends the pending assignments, unless the connection is under backpressure. Returns false if the node's feed is not
+   * complete yet. Each call advances it.
+   */
+  flush(view: AssignmentView, feeds: AssignmentFeeds): boolean {
     if (!this.#channel.isOpen || !this.#assignmentFrames.flush()) {
-      return;
+      return true;
     }
-    if (this.#needsComplete) {
-      this.#needsComplete = false;
-      this.#send(view, 'complete', this.#assignments.complete(view));
-      return;
+    const feed = feeds.of(view, {
+      sessionLevel: this.level,
+      runsProxy: runsProxy(view, this.nodeId, this.level),
+    });
+    if (!feed.build(view)) {
+      return false;
     }
-    if (this.#changed.length === 0) {
-      return;
-    }
+    const shared = this.#needsComplete ? undefined : this.#reader.next(feed);
     const changed = this.#changed;
     this.#changed = [];
-    const changes = this.#assignments.incremental(view, changed);
-    if (changes.length > 0) {
-      this.#send(view, 'incremental', changes);
+    this.#needsComplete = false;
+    if (shared === undefined) {
+      const update = this.#reader.restart(feed);
+      this.#send(view, { ...update, changes: [...update.changes, ...this.#assignments.complete(view)] });
+      return true;
     }
+    const changes =
+      changed.length === 0 ? shared : [...shared, ...this.#assignments.incremental(view, changed)];
+    if (changes.length > 0) {
+      this.#send(view, { mode: 'incremental', appliesTo: this.#version, changes });
+    }
+    return true;
   }
 
   /** Sends the desired role if it has changed. */
@@ -187,22 +212,16 @@ export class AgentSession {
     this.streams.closeAll('the connection to the node was lost');
   }
 
-  #send({ shared }: AssignmentView, mode: Assignments['mode'], all: Assignments['changes']): void {
+  #send({ shared }: AssignmentView, { changes: all, ...first }: Omit<Assignments, 't' | 'resultsIn'>): void {
     const hasParts = sessionSupports(this.level, 'assignmentParts');
     for (const [index, changes] of (hasParts ? [all] : splitLegacyUpdate(all)).entries()) {
-      const base =
-        mode === 'complete' && index === 0
-          ? { mode }
-          : { mode: 'incremental' as const, appliesTo: this.#stepName() };
+      const base = index === 0 ? first : { mode: 'incremental' as const, appliesTo: this.#version };
       this.#sequence += 1;
-      const update = { ...base, resultsIn: this.#stepName(), changes };
+      this.#version = `${this.sessionId}.${String(this.#sequence)}${this.#reader.versionSuffix()}`;
+      const update = { ...base, resultsIn: this.#version, changes };
       this.#assignmentFrames.push(
         encodeAssignments(update, (change) => shared.encode(change), hasParts ? PART_BYTES : Infinity),
       );
     }
-  }
-
-  #stepName(): string {
-    return `${this.sessionId}.${String(this.#sequence)}`;
   }
 }

@@ -1,13 +1,17 @@
 import { defined } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, WIREGUARD_LABEL } from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_LABEL, WIREGUARD_LABEL } from '@skep/model';
 import type { Attachment, Certificate, Cluster, Network, Node, Service, Task, TaskState } from '@skep/model';
 import type { StoreEvent, Kind, NewObject, ObjectOf } from '@skep/store';
+import type { AssignmentChange } from '@skep/wire';
 
 import { MemoryState } from '../../../consensus/state/testing/memory-state.ts';
 import { aCluster } from '../../loops/testing/mini-cluster.ts';
+import { AssignmentFeeds } from '../assignments/assignment-feed.ts';
+import { AssignmentSet } from '../assignments/assignment-set.ts';
 import type { ChangedObject, AssignmentView } from '../assignments/assignment-view.ts';
 import { ChangeCache } from '../assignments/change-cache.ts';
 import { NetworkIndex, assignmentView, indexEvent } from '../assignments/network-index.ts';
+import { runsProxy } from '../assignments/proxy-assignments.ts';
 
 export const NODES = ['n1', 'n2', 'n3'];
 const NETWORKS = ['ingress', 'net1', 'net2'];
@@ -29,6 +33,19 @@ export class SampleState extends MemoryState {
 
   get assignments(): AssignmentView {
     return assignmentView(this.view, this.#indexes, new ChangeCache());
+  }
+
+  /** Computes all assignments of a node from scratch. */
+  assignmentsOf(nodeId: string, sessionLevel: number = SESSION_LEVEL): AssignmentChange[] {
+    const view = this.assignments;
+    const feed = new AssignmentFeeds().of(view, {
+      sessionLevel,
+      runsProxy: runsProxy(view, nodeId, sessionLevel),
+    });
+    while (!feed.build(view)) {
+      // Each step adds some objects.
+    }
+    return [...feed.log.all(nodeId), ...new AssignmentSet(nodeId, sessionLevel).complete(view)];
   }
 
   /** Creates or replaces an object. */

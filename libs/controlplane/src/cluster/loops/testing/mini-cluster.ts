@@ -58,6 +58,8 @@ export class MiniCluster extends MemoryState {
   /** Called after each applied entry. */
   check: (() => void) | undefined;
   commitMs = 5;
+  /** The number of upcoming passes whose writes are rejected, as after a conflict. */
+  passesToReject = 0;
   stepMs = 20;
   readonly loops: ControlLoops;
   readonly #busy = new Set<string>();
@@ -84,6 +86,11 @@ export class MiniCluster extends MemoryState {
 
   #commit(fn: (tx: WriteTx) => void, onDone: (isOk: boolean) => void): void {
     const entries = toEntries(this.store.plan(fn, this), this).map(encodeEntry);
+    if (entries.length > 0 && this.passesToReject > 0) {
+      this.passesToReject -= 1;
+      this.after(this.commitMs, () => onDone(false));
+      return;
+    }
     this.after(this.commitMs, () => {
       const results = entries.map((bytes) => this.store.apply(bytes, this.store.logIndex + 1));
       onDone(results.every(({ error }) => error === undefined));

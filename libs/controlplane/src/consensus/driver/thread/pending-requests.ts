@@ -12,6 +12,10 @@ export class PendingRequests {
   #waiting: PendingRequest[] = [];
   #tick = 0;
 
+  get size(): number {
+    return this.#waiting.length;
+  }
+
   /** Completes the request when `isDone` returns true or throws, or with `timeoutError` after `ticks`. */
   add(ticks: number, request: Omit<PendingRequest, 'deadlineTick'>): void {
     this.#waiting.push({ ...request, deadlineTick: this.#tick + ticks });

@@ -181,16 +181,16 @@ export class RaftLoop {
   }
 
   #propose(firstId: number, items: readonly Uint8Array[], term: number | undefined): void {
-    const ids = items.map((_item, i) => firstId + i);
+    const ids = (): number[] => items.map((_item, i) => firstId + i);
     if (term !== undefined && term !== this.#node.term) {
-      this.#reject(ids, staleTermError());
+      this.#reject(ids(), staleTermError());
       return;
     }
     const proposed = this.#node.proposeBatch(items);
     if (proposed.ok) {
       this.#proposals.add(firstId, items.length, proposed.value);
     } else {
-      this.#reject(ids, this.withLeader(proposed.error));
+      this.#reject(ids(), this.withLeader(proposed.error));
     }
   }
 
@@ -227,7 +227,7 @@ export class RaftLoop {
 
   /** Schedules `Ready` processing for after the pending I/O callbacks. */
   schedule(): void {
-    if (!this.#isScheduled && !this.#isStopped) {
+    if (!this.#isScheduled && !this.#isStopped && (this.#node.hasReady() || this.requests.size > 0)) {
       this.#isScheduled = true;
       setImmediate(() => {
         this.#isScheduled = false;
@@ -292,14 +292,8 @@ export class RaftLoop {
 
   #deliver(committed: readonly Entry[]): void {
     const { resolved, lost } = this.#proposals.settle(committed);
-    const entries = committed.map(({ logIndex, term, kind, data }) => ({
-      logIndex,
-      term,
-      // The application sees only the index of a membership change.
-      data: kind === 'normal' ? data : new Uint8Array(0),
-    }));
-    const packed = packEntries(entries);
-    this.#applyWindow.add(entries.at(-1)?.logIndex ?? 0, packed.length);
+    const packed = packEntries(committed);
+    this.#applyWindow.add(committed.at(-1)?.logIndex ?? 0, packed.length);
     this.snapshotter.onDelivered(packed.length);
     this.#node.setApplyPaused(this.#applyWindow.isFull);
     this.#options.post({ op: 'committed', packed, snapshot: undefined, resolved });

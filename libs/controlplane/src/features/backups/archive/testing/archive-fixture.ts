@@ -1,6 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, type BackupVolumes } from '@skep/model';
 import type { ReadTx } from '@skep/store';
+import { findByScan } from '@skep/store/testing';
 
 import { nodeVolumes } from '../../../../cluster/broker/node-volumes.ts';
 import type { BackupStorage } from '../../backup-storage.ts';
@@ -79,7 +80,13 @@ export class ArchiveFixture {
     const list = (kind: string): unknown[] =>
       [...this.#objects].filter(([key]) => key.startsWith(`${kind} `)).map(([, object]) => object);
     const view = <T>(fn: (tx: ReadTx) => T): T =>
-      fn({ get, list, byName: get, tasksByService: () => list('task') } as unknown as ReadTx);
+      fn({
+        get,
+        list,
+        find: findByScan(list),
+        byName: get,
+        tasksByService: () => list('task'),
+      } as unknown as ReadTx);
     const nodes = nodeVolumes({
       view,
       openOnNode: (id, open) => (this.#nodes.get(id) ?? this.node).streams.open(open),

@@ -1,0 +1,49 @@
+import { sessionSupports } from '@skep/model';
+import type { AssignmentChange, Assignments } from '@skep/wire';
+
+import type { AssignmentFeed } from './assignment-feed.ts';
+
+/** The position of one session in its feed. */
+export class FeedReader {
+  readonly #nodeId: string;
+  readonly #canResume: boolean;
+  /** The version that the agent has from an earlier session, until the first update of this one. */
+  #held: string | undefined;
+  #feed: AssignmentFeed | undefined;
+  #position = 0;
+
+  constructor(nodeId: string, sessionLevel: number, held: string | undefined) {
+    this.#nodeId = nodeId;
+    this.#canResume = sessionSupports(sessionLevel, 'retainedAssignments');
+    this.#held = this.#canResume ? held : undefined;
+  }
+
+  get feed(): AssignmentFeed | undefined {
+    return this.#feed;
+  }
+
+  /** Returns the suffix of a version. It names the content of the feed, so that any leader can resume from it. */
+  versionSuffix(): string {
+    return this.#canResume ? `.${this.#feed?.log.checkpoint() ?? ''}` : '';
+  }
+
+  /** Returns the changes since the last call, or undefined if the node needs all assignments. */
+  next(feed: AssignmentFeed): AssignmentChange[] | undefined {
+    const changes = feed === this.#feed ? feed.log.since(this.#position, this.#nodeId) : undefined;
+    this.#position = feed.log.position;
+    return changes;
+  }
+
+  /** Starts to read a feed. If the agent has a recent state of it, the update has only the changes since then. */
+  restart(feed: AssignmentFeed): Omit<Assignments, 't' | 'resultsIn'> {
+    const held = this.#held;
+    const position = feed.log.positionOf(held?.split('.').at(-1) ?? '');
+    const changes = position === undefined ? undefined : feed.log.since(position, this.#nodeId);
+    this.#held = undefined;
+    this.#feed = feed;
+    this.#position = feed.log.position;
+    return changes === undefined
+      ? { mode: 'complete', changes: feed.log.all(this.#nodeId) }
+      : { mode: 'incremental', appliesTo: held, retained: feed.retained, changes };
+  }
+}

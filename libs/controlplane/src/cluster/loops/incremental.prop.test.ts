@@ -1,0 +1,136 @@
+import { Prng, isSwarmError } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
+import { START_AFTER_LABEL, type ServiceSpec, type Task } from '@skep/model';
+import { AddressAllocator } from '@skep/orchestrator';
+import {
+  createService,
+  rollbackService,
+  scaleService,
+  updateService,
+  withImage,
+} from '@skep/orchestrator/control/service';
+import type { Planned } from '@skep/store';
+import { expect, test } from 'vitest';
+
+import { runPass } from './reconcile-pass.ts';
+import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
+import { WakeTimes } from './wake-times.ts';
+import { WorkQueue } from './work-queue.ts';
+
+const SEEDS = Number(process.env['SEEDS'] ?? testSize({ gate: 4, soak: 300 }));
+/** In these runs, an old task starts after its update has begun. */
+const REGRESSION_SEEDS = [8, 244];
+/** The loops have repeated two rejected passes after this time. */
+const BACKOFF_MS = 100;
+const NAMES = ['db', 'web'];
+const NODES = ['n1', 'n2', 'n3', 'n4'];
+
+/** Returns what a new leader would write, apart from the placement of waiting tasks. */
+function planInFull(cluster: MiniCluster, exceptId = ''): Planned<unknown>['actions'] {
+  const work = new WorkQueue();
+  work.rebuild(cluster.view);
+  work.isRetryDue = false;
+  work.services.delete(exceptId);
+  const context = { work, createMax: 1000, wakeTimes: new WakeTimes(), allocator: new AddressAllocator() };
+  return cluster.store.plan(
+    (tx) => runPass(tx, { ...context, newId: cluster.newId, onProblem: () => undefined }),
+    cluster,
+  ).actions;
+}
+
+/** Until a release has started, it polls its dependency, so its next step may still be due. */
+function missedActions(cluster: MiniCluster): Planned<unknown>['actions'] {
+  const { id = '', specVersion } = cluster.view.byName('service', 'web') ?? {};
+  const isWaiting = !cluster.running(id).some((task) => task.specVersion === specVersion);
+  return planInFull(cluster, isWaiting ? id : undefined);
+}
+
+const describeTasks = (tasks: readonly Task[]): string[] =>
+  tasks.map(({ slot, specVersion, desiredState }) => [slot, specVersion, desiredState].join(' ')).sort();
+
+function randomSpec(prng: Prng, name: string): ServiceSpec {
+  return aSpec(name, 1 + prng.nextInt(8), {
+    task: { container: { image: 'good:1' }, restart: { delayNs: prng.pick([0, 1e9, 5e9]) } },
+    labels: name === 'web' ? { [START_AFTER_LABEL]: 'db' } : {},
+    update: {
+      parallelism: prng.pick([0, 1, 3]),
+      delayNs: prng.pick([0, 1e9]),
+      monitorNs: prng.pick([0, 1e9]),
+      failureAction: prng.pick(['pause', 'continue', 'rollback']),
+      order: prng.pick(['start-first', 'stop-first']),
+    },
+  });
+}
+
+/** A scale-up must create the same tasks as a full pass. */
+function scaleUp(cluster: MiniCluster, service: string, added: number): void {
+  const { id = '', spec } = cluster.view.byName('service', service) ?? {};
+  const replicas = added + (spec?.mode.type === 'replicated' ? spec.mode.replicas : 0);
+  const { updateStatus, lastGood } = cluster.run((tx) => scaleService(tx, { service, replicas }));
+  const expected = planInFull(cluster).flatMap((action) => (action.op === 'put' ? (action.o as Task) : []));
+  const isCommitted = cluster.passesToReject === 0;
+  const known = new Set(cluster.view.tasksByService(id).map((task) => task.id));
+  cluster.pass(0);
+  // An unproven release continues in further passes.
+  if (isCommitted && updateStatus === undefined && lastGood === undefined) {
+    const created = cluster.view.tasksByService(id).filter((task) => !known.has(task.id));
+    expect(describeTasks(created)).toEqual(
+      describeTasks(expected.filter(({ serviceId }) => serviceId === id)),
+    );
+  }
+}
+
+function act(cluster: MiniCluster, prng: Prng): void {
+  const [service, nodeId] = [prng.pick(NAMES), prng.pick(NODES)];
+  const tasks = cluster.running(cluster.view.byName('service', service)?.id ?? '');
+  const image = prng.pick(['good:2', 'good:3', 'good:4', 'bad:1', 'crash:1']);
+  const failTask = (): unknown =>
+    tasks.length > 0 &&
+    cluster.run((tx) =>
+      tx.setTaskStatus(prng.pick(tasks).id, { state: 'failed', atMs: tx.nowMs, message: '' }),
+    );
+  prng.pick<() => unknown>([
+    () => scaleUp(cluster, service, 1),
+    () => scaleUp(cluster, service, 1 + prng.nextInt(4)),
+    () => cluster.run((tx) => scaleService(tx, { service, replicas: prng.nextInt(8) })),
+    () =>
+      cluster.run((tx) => updateService(tx, { service, spec: withImage(randomSpec(prng, service), image) })),
+    () => prng.chance(0.3) && cluster.run((tx) => rollbackService(tx, { service })),
+    failTask,
+    failTask,
+    () => cluster.patchNode(nodeId, { availability: prng.pick(['active', 'active', 'drain']) }),
+    () =>
+      cluster.silent.has(nodeId)
+        ? cluster.reviveNode(nodeId)
+        : prng.chance(0.3) && cluster.killNode(nodeId, 10),
+  ])();
+}
+
+test.each([...new Set([...Array.from({ length: SEEDS }, (_, index) => index + 1), ...REGRESSION_SEEDS])])(
+  'incremental passes leave nothing for a full pass to do, seed %i',
+  (seed) => {
+    const prng = new Prng(seed);
+    const cluster = new MiniCluster(seed, { createMax: prng.pick([2, 200]) });
+    // The loops are then idle whenever the clock stops.
+    cluster.commitMs = 0;
+    cluster.images.set('bad:1', { endsAs: 'failed' }).set('crash:1', { endsAs: 'failed', runsMs: 700 });
+    NODES.forEach((id) => cluster.addNode(id));
+    NAMES.forEach((name) => cluster.run((tx) => createService(tx, randomSpec(prng, name), cluster)));
+    cluster.pass(0);
+    for (let step = 0; step < 60; step += 1) {
+      const isRejecting = prng.chance(0.2);
+      cluster.passesToReject = isRejecting ? prng.pick([1, 1, 2]) : 0;
+      try {
+        act(cluster, prng);
+      } catch (error) {
+        if (!isSwarmError(error)) {
+          throw error;
+        }
+      }
+      cluster.pass(prng.pick([0, 25, 70, 600, 1500, 6000]));
+      cluster.passesToReject = 0;
+      cluster.pass(isRejecting ? BACKOFF_MS : 0);
+      expect(missedActions(cluster), `step ${String(step)}`).toEqual([]);
+    }
+  },
+);
