@@ -4,7 +4,7 @@ import type { TLSSocket } from 'node:tls';
 import { parseRoots } from '@skep/io/root-cas';
 import { SwarmError } from '@skep/kernel';
 import type { ImagePeer } from '@skep/oci';
-import { isIssuedBy } from '@skep/wire';
+import { isIssuedBy, type ImageSource } from '@skep/wire';
 
 import type { NodeTls } from '../cluster/identity-store.ts';
 import { tlsOptionsOf } from '../cluster/manager-socket.ts';
@@ -43,13 +43,14 @@ export function nodeIdOf(
 
 /** Returns the mutual TLS settings for pulling images from a node. */
 export function sourceNode(
-  { nodeId, addr }: { readonly nodeId: string; readonly addr: string },
+  { nodeId, addr, isRelay }: ImageSource,
   own: NodeTls,
   nowMs: () => number,
 ): ImagePeer {
   return {
     id: nodeId,
     addr,
+    isRelay,
     tls: tlsOptionsOf(own),
     verify: (socket) => verifyPeer(socket, { nodeId, own, nowMs: nowMs() }),
   };

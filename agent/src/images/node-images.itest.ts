@@ -1,7 +1,9 @@
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
+import { PassThrough } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 
+import { present } from '@skep/kernel';
 import type { StoredImage } from '@skep/oci';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -28,7 +30,7 @@ async function openHost(nodeId: string, tls: NodeTls = certificates.worker(nodeI
 
 function fetchTo(
   host: ImageHost,
-  from: readonly { readonly nodeId: string; readonly addr: string }[],
+  from: readonly { readonly nodeId: string; readonly addr: string; readonly isRelay?: boolean }[],
   reference = NAME,
 ): {
   readonly done: ReturnType<ImageHost['exchange']['fetch']>;
@@ -102,6 +104,62 @@ test('serves the layers that it has before its own pull is complete', async () =
   expect(failed).toEqual([]);
   expect(proxy.bytes).toBeGreaterThan(Math.min(...layers.map(({ size }) => size)));
 });
+
+/** Starts a pull on each of `count` new hosts, last host first. Each host is the relay of the next. */
+async function fetchInChain(
+  count: number,
+  source: { readonly nodeId: string; readonly addr: string },
+): Promise<ImageHost[]> {
+  const chain: ImageHost[] = [];
+  for (let index = 0; index < count; index += 1) {
+    chain.push(await openHost(`chain-${String(hosts.length)}`));
+  }
+  const pulls = [...chain.entries()].toReversed().map(([index, host]) => {
+    const relays = chain
+      .slice(0, index)
+      .slice(-1)
+      .map(({ nodeId, addr }) => ({ nodeId, addr, isRelay: true }));
+    return fetchTo(host, [source, ...relays]).done;
+  });
+  await Promise.all(pulls);
+  return chain;
+}
+
+test.each([2, 5])('the source sends an image once to a chain of %i nodes', async (count) => {
+  const counter = await builder.openProxy(Number.POSITIVE_INFINITY);
+  const chain = await fetchInChain(count, { nodeId: 'builder', addr: counter.addr });
+  expect(chain.map(({ store }) => store.layersOf(image).length)).toEqual(chain.map(() => 3));
+  expect(counter.bytes).toBeLessThan(7.2 * MIB);
+});
+
+test.each(['was interrupted', 'is corrupt'])(
+  'falls back to the source if the download of the relay %s',
+  async (fault) => {
+    const relay = await openHost(`relay-${String(hosts.length)}`);
+    const counter = await relay.openProxy(Number.POSITIVE_INFINITY);
+    const layer = present(image.manifest.layers[0], 'a layer');
+    await relay.store.content.putDocument(await builder.store.content.readDocument(image.id));
+    const stream = new PassThrough();
+    const ingest = relay.store.content.ingest(layer, () => Promise.resolve(stream));
+    const content =
+      fault === 'is corrupt'
+        ? Buffer.alloc(layer.size)
+        : await readFile(builder.store.content.blobPath(layer.digest));
+    stream.write(content.subarray(0, 1.5 * MIB));
+    const host = await openHost(`behind-${String(hosts.length)}`);
+    const { done, failed } = fetchTo(host, [
+      builder,
+      { nodeId: relay.nodeId, addr: counter.addr, isRelay: true },
+    ]);
+    // The relay forwards a layer that it has not received in full.
+    await expect.poll(() => counter.bytes).toBeGreaterThan(MIB);
+    stream.end(fault === 'is corrupt' ? content.subarray(1.5 * MIB) : undefined);
+    await expect(ingest).rejects.toThrow(fault);
+    await done;
+    expect(failed).toContain(relay.nodeId);
+    expect(await host.store.content.verify(layer.digest)).toBe(true);
+  },
+);
 
 test('detects corrupt content and falls back to another peer', async () => {
   const bad = await openHost('bad');

@@ -14,6 +14,7 @@ import type { PullOptions, PullResult } from '../engine/api/image-api.ts';
 import type {
   ClusterImages,
   ImageAtNodes,
+  ImageNeeds,
   ResolvedImage,
   SharedImages,
 } from '../engine/api/shared-images.ts';
@@ -169,11 +170,17 @@ export class NodeImages implements ClusterImages {
     }
   }
 
-  async spare(imageIds: readonly string[], isRequested = false): Promise<ReadonlySet<string> | undefined> {
+  async needs(imageIds: readonly string[], isRequested = false): Promise<ImageNeeds | undefined> {
     const locator = this.#newLocator();
     try {
       const response = await locator.call('spareImages', { images: imageIds.slice(0, 10_000), isRequested });
-      return response === undefined ? undefined : new Set(response.images);
+      return (
+        response && {
+          spare: new Set(response.images),
+          unneeded: new Set(response.unneeded),
+          superseded: new Set(response.superseded),
+        }
+      );
     } finally {
       locator.close();
     }

@@ -63,6 +63,7 @@ class ImageSearch<T> {
         image: this.#image,
         failedNodes: [...this.#failedNodes],
         hasRegistryFailed: this.#registryFailure !== undefined,
+        canRelay: true,
       });
     } catch (error) {
       // For a tag that no node has, only the registry's error explains why the image is missing.

@@ -1,13 +1,12 @@
 import { once } from 'node:events';
-import { open } from 'node:fs/promises';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 
 import type { Logger } from 'pino';
 
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
-import { REGISTRY_NAMES_HEADER } from '@skep/oci';
+import { PREFER_WAIT, REGISTRY_NAMES_HEADER } from '@skep/oci';
 
 import type { NodeTls } from '../cluster/identity-store.ts';
 import { tlsOptionsOf } from '../cluster/manager-socket.ts';
@@ -24,6 +23,8 @@ const IDLE_MAX_MS = 60_000;
 const REQUEST_MAX_MS = 10_000;
 /** Size of each read and write. */
 const BLOCK_BYTES = 256 * 1024;
+/** How long a request with {@link PREFER_WAIT} waits for the download of its blob to start. */
+const DOWNLOAD_WAIT_MS = 3_000;
 const NAMES_LENGTH_MAX = 4_000;
 
 /** Serves the requests below a path prefix. `nodeId` is the authenticated client. */
@@ -44,6 +45,7 @@ export interface PeerImageServerOptions {
 
 /**
  * Serves this node's images to authenticated cluster peers. Implements the read-only half of the OCI distribution API.
+ * A blob that is being downloaded is sent as it arrives.
  */
 export class PeerImageServer {
   readonly #options: PeerImageServerOptions;
@@ -126,7 +128,7 @@ export class PeerImageServer {
     }
     this.#transfers.set(nodeId, active + 1);
     try {
-      await this.#serveBlob(blobRequest, { range: request.headers.range, nodeId, response });
+      await this.#serveBlob(blobRequest, { headers: request.headers, nodeId, response });
     } finally {
       const remaining = (this.#transfers.get(nodeId) ?? 1) - 1;
       if (remaining === 0) {
@@ -150,15 +152,18 @@ export class PeerImageServer {
 
   async #serveBlob(
     { kind, digest, isHead }: BlobRequest,
-    to: { readonly range: string | undefined; readonly nodeId: string; readonly response: ServerResponse },
+    to: { readonly headers: IncomingHttpHeaders; readonly nodeId: string; readonly response: ServerResponse },
   ): Promise<void> {
-    const { response } = to;
-    const blob = await this.#options.images.findBlob(digest);
+    const { headers, response } = to;
+    const blob = await this.#options.images.findBlob(
+      digest,
+      headers['prefer'] === PREFER_WAIT ? DOWNLOAD_WAIT_MS : 0,
+    );
     if (blob === undefined || (kind === 'manifests' && blob.mediaType === undefined)) {
       respondWithStatus(response, 404);
       return;
     }
-    const range = parseRange(to.range, blob.sizeBytes);
+    const range = parseRange(headers.range, blob.sizeBytes);
     if (range === undefined) {
       response.setHeader('content-range', `bytes */${String(blob.sizeBytes)}`);
       respondWithStatus(response, 416);
@@ -176,23 +181,26 @@ export class PeerImageServer {
       response.end();
       return;
     }
-    await this.#send(blob.path, range, to);
+    // The client may be a relay too, whose own client waits for this download to start.
+    response.flushHeaders();
+    await this.#send(blob, range, to);
     response.end();
   }
 
   /** Reuses one buffer for the entire transfer, to avoid garbage collection pressure. */
   async #send(
-    path: string,
+    blob: LocalBlob,
     { first, last }: ByteRange,
     { response, nodeId }: { readonly nodeId: string; readonly response: ServerResponse },
   ): Promise<void> {
-    const file = await open(path);
+    const file = await blob.open();
     try {
       const block = Buffer.allocUnsafeSlow(Math.min(BLOCK_BYTES, last - first + 1));
       for (let at = first; at <= last;) {
-        const { bytesRead } = await file.read(block, 0, Math.min(block.length, last - at + 1), at);
+        const end = Math.min(last + 1, await blob.lengthBeyond(at));
+        const { bytesRead } = await file.read(block, 0, Math.min(block.length, end - at), at);
         if (bytesRead === 0) {
-          throw new SwarmError('data_loss', `${path} was truncated`);
+          throw new SwarmError('data_loss', 'the blob was truncated');
         }
         await this.#limiter.acquire(nodeId, bytesRead);
         await writeAndFlush(response, block.subarray(0, bytesRead));
@@ -210,6 +218,10 @@ function writeAndFlush(response: ServerResponse, bytes: Buffer): Promise<void> {
     const close = (): void => {
       reject(new SwarmError('cancelled', 'the client disconnected'));
     };
+    if (response.destroyed) {
+      close();
+      return;
+    }
     response.once('close', close);
     response.write(bytes, (error) => {
       response.off('close', close);

@@ -42,7 +42,7 @@ export function pipeTracked(source: Readable, target: Writable): void {
   });
 }
 
-/** The manager and the CLI start without `--expose-gc`. The flag applies to new contexts. */
+/** The programs start without `--expose-gc`. The flag applies to new contexts. */
 function exposeGc(): NodeJS.GCFunction {
   setFlagsFromString('--expose-gc');
   return runInNewContext('gc') as NodeJS.GCFunction;

@@ -24,6 +24,19 @@ export const processTimers: Timers = {
   after: (delayMs, run) => (delayMs <= 0 ? dueJobs.add(run) : startTimer(delayMs, run, false)),
 };
 
+const POLL_STEP_MS = 1_000;
+
+/**
+ * Timers for periodic checks, with delays of at least a second. They move each deadline to the nearest whole second, so
+ * that the checks of an idle process share their wake-ups, which cost more than most checks.
+ */
+export const pollTimers: Timers = {
+  after: (delayMs, run) => {
+    const nowMs = performance.now();
+    return startTimer(Math.round((nowMs + delayMs) / POLL_STEP_MS) * POLL_STEP_MS - nowMs, run, false);
+  },
+};
+
 /** The default of the functions below. A process must not exit while it awaits one of them. */
 const awaitedTimers: Timers = { after: (delayMs, run) => startTimer(delayMs, run, true) };
 

@@ -48,7 +48,7 @@ export { ImageStore, type ImageName, type StoredImage } from './io/store/image-s
 export { readCosignSignatures, type CosignSignature } from './io/registry/cosign-signatures.ts';
 export { RegistryClient } from './io/registry/registry-client.ts';
 export { findManifest } from './io/transfer/find-manifest.ts';
-export { PeerClient, REGISTRY_NAMES_HEADER, type ImagePeer } from './io/transfer/peer-client.ts';
+export { PREFER_WAIT, PeerClient, REGISTRY_NAMES_HEADER, type ImagePeer } from './io/transfer/peer-client.ts';
 export { RegistryRateLimits } from './io/registry/rate-limit.ts';
 export { checkRegistryLogin } from './io/registry/registry-login.ts';
 export type { RegistryConfig } from './io/registry/registry-config.ts';

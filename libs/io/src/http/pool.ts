@@ -1,7 +1,15 @@
-import type { ConnectionOptions, TLSSocket } from 'node:tls';
-
 import { defined, unwrap } from '@skep/kernel';
-import { Agent, Pool, ProxyAgent, buildConnector, errors, request, upgrade, type Dispatcher } from 'undici';
+// The bundles contain only these parts of undici. tools/bundle.mjs lists them.
+import {
+  Agent,
+  Pool,
+  ProxyAgent,
+  buildConnector,
+  errors,
+  type Dispatcher,
+  type request,
+  type upgrade,
+} from 'undici';
 
 import { parseProxy, proxyFor, withoutCredentials, type ProxySettings } from './proxy.ts';
 
@@ -28,14 +36,6 @@ interface DirectOptions extends Timeouts {
   readonly socketPath?: string;
   /** PEM certificates that replace the CAs of the process. */
   readonly ca?: string | undefined;
-}
-
-interface PeerOptions extends Timeouts {
-  readonly connections: number;
-  readonly connectTimeout: number;
-  readonly tls: ConnectionOptions;
-  /** Replaces the usual certificate check. It runs for each connection, before anything is sent. */
-  readonly verify: (socket: TLSSocket) => Error | undefined;
 }
 
 interface RemoteOptions {
@@ -67,18 +67,6 @@ export class HttpPool {
     return new HttpPool(new Agent({ ...timeouts, connect: defined({ socketPath, ca }) }));
   }
 
-  /** For one node of the cluster, at `host:port`. */
-  static peer(addr: string, { tls, verify, connectTimeout, ...limits }: PeerOptions): HttpPool {
-    const connect = buildConnector({
-      ...(tls as buildConnector.BuildOptions),
-      rejectUnauthorized: false,
-      // A resumed session would not present the certificate to `verify`.
-      maxCachedSessions: 0,
-      timeout: connectTimeout,
-    });
-    return new HttpPool(new Pool(`https://${addr}`, { ...limits, connect: verifying(connect, verify) }));
-  }
-
   /** For servers outside the cluster, which may be behind a proxy or a slow link. */
   static remote(options: RemoteOptions): HttpPool {
     const connect = retryingSlowly(tlsOf(options));
@@ -93,11 +81,15 @@ export class HttpPool {
 
   /** The caller must read or dump the response body. @throws SwarmError `invalid_argument` for an invalid proxy URL. */
   async request(url: string, options: RequestOptions = {}): Promise<PoolResponse> {
-    return request(url, { ...options, dispatcher: this.#dispatcherFor(url) });
+    return this.#dispatcherFor(url).request({
+      ...options,
+      ...targetOf(url),
+      method: options.method ?? 'GET',
+    });
   }
 
   async upgrade(url: string, options: UpgradeOptions): Promise<Dispatcher.UpgradeData> {
-    return upgrade(url, { ...options, dispatcher: this.#dispatcherFor(url) });
+    return this.#dispatcherFor(url).upgrade({ ...options, ...targetOf(url) });
   }
 
   /** Returns the proxy for `url` without its credentials, for error messages. */
@@ -126,6 +118,11 @@ export class HttpPool {
     this.#proxied.set(address, agent);
     return agent;
   }
+}
+
+function targetOf(url: string): { readonly origin: string; readonly path: string } {
+  const { origin, pathname, search } = new URL(url);
+  return { origin, path: pathname + search };
 }
 
 interface TlsOptions {
@@ -169,21 +166,6 @@ function retryingSlowly(tls: TlsOptions): Connector {
         slow(target, callback);
       } else {
         callback(...outcome);
-      }
-    });
-  };
-}
-
-function verifying(connect: Connector, verify: PeerOptions['verify']): Connector {
-  return (target, callback) => {
-    connect(target, (...outcome) => {
-      const [error, socket] = outcome;
-      const rejection = error === null ? verify(socket as TLSSocket) : undefined;
-      if (rejection === undefined) {
-        callback(...outcome);
-      } else {
-        socket?.destroy();
-        callback(rejection, null);
       }
     });
   };

@@ -1,24 +1,12 @@
 import { createHash } from 'node:crypto';
-import {
-  chmodSync,
-  createReadStream,
-  lchownSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  statSync,
-} from 'node:fs';
-import { Transform, type Readable } from 'node:stream';
-import { trackStreamedBytes } from '@skep/io/buffer-gc';
+import { chmodSync, closeSync, lchownSync, mkdirSync, openSync, readFileSync, statSync } from 'node:fs';
 import { errnoOf } from '@skep/io/fs';
 import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, defined, isSwarmError, unwrap } from '@skep/kernel';
 import { cleanEntryPath } from '../../core/layer-entry.ts';
-import { detectCompression } from '../../core/media-types.ts';
 import { TarReader } from '../../core/tar-reader.ts';
 import { ConfinedWorker } from '../confined/confined-worker.ts';
 import { resolveInRoot, statOf } from '../confined/resolve-in-root.ts';
-import { waitReadable } from '../confined/wait-readable.ts';
 import type {
   AdjustJob,
   ArchiveJob,
@@ -28,11 +16,11 @@ import type {
   UnpackJob,
   UnpackResult,
 } from './archive-job.ts';
-import { decompress } from './decompress.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
 import { setFileTime } from './file-time.ts';
 import { isKernelFile } from './kernel-files.ts';
 import { packArchive } from './pack-archive.ts';
+import { readFileChunks, readStreamChunks, uncompressedChunks, type Chunks } from './tar-chunks.ts';
 import { describeFile, listDirectory, readContent, replaceFile } from './volume-files.ts';
 
 /*
@@ -44,7 +32,6 @@ import { describeFile, listDirectory, readContent, replaceFile } from './volume-
 const BYTES_MAX_DEFAULT = 64 * 1024 ** 3;
 const ENTRIES_MAX_DEFAULT = 4_000_000;
 const PROGRESS_STEP_BYTES = 1024 * 1024;
-const READ_CHUNK_BYTES = 256 * 1024;
 
 const worker = new ConfinedWorker();
 worker.serve((job) => perform(job as ArchiveJob));
@@ -75,10 +62,18 @@ async function perform(job: ArchiveJob): Promise<unknown> {
 }
 
 async function unpack(job: UnpackJob): Promise<UnpackResult> {
-  const archive: Readable =
-    job.archivePath === undefined
-      ? worker.input
-      : createReadStream('', { fd: openSync(job.archivePath, 'r'), highWaterMark: READ_CHUNK_BYTES });
+  if (job.archivePath === undefined) {
+    return extract(job, readStreamChunks(worker.input));
+  }
+  const fd = openSync(job.archivePath, 'r');
+  try {
+    return await extract(job, readFileChunks(fd));
+  } finally {
+    closeSync(fd);
+  }
+}
+
+async function extract(job: UnpackJob, archive: Chunks): Promise<UnpackResult> {
   chrootThread(job.root);
   const directory = unwrap(cleanEntryPath(job.directory));
   const extractor = new ArchiveExtractor(
@@ -96,10 +91,9 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
   const hash = createHash('sha256');
   const reader = new TarReader(extractor);
   try {
-    for await (const chunk of await decompressed(archive)) {
+    for await (const chunk of uncompressedChunks(reportProgress(archive))) {
       hash.update(chunk);
       reader.push(chunk);
-      trackStreamedBytes(chunk.length);
     }
     reader.finish();
     extractor.finish();
@@ -107,7 +101,6 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
     throw describeStreamError(error);
   } finally {
     extractor.abandon();
-    await closeStream(archive);
   }
   return {
     diffId: `sha256:${hash.digest('hex')}`,
@@ -118,59 +111,17 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
   };
 }
 
-/** Waits until the stream's file is closed. It would leak if the thread terminated first. */
-async function closeStream(stream: Readable): Promise<void> {
-  stream.destroy();
-  if (!stream.closed) {
-    await new Promise<void>((resolve) => {
-      stream.once('close', resolve);
-    });
-  }
-}
-
-async function decompressed(archive: Readable): Promise<AsyncIterable<Buffer>> {
-  const head = await peekMagic(archive);
-  return decompress(countBytes(archive), detectCompression(head));
-}
-
-function countBytes(archive: Readable): Transform {
+async function* reportProgress(archive: Chunks): AsyncGenerator<Buffer> {
   let bytes = 0;
   let reported = 0;
-  const counter = new Transform({
-    transform(chunk: Buffer, _encoding, callback) {
-      bytes += chunk.length;
-      trackStreamedBytes(chunk.length);
-      if (bytes - reported >= PROGRESS_STEP_BYTES) {
-        reported = bytes;
-        worker.reportProgress(bytes);
-      }
-      callback(null, chunk);
-    },
-  });
-  archive.on('error', (error) => counter.destroy(error));
-  return archive.pipe(counter);
-}
-
-/** Peeks at the first four bytes. */
-async function peekMagic(stream: Readable): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  while (size < 4) {
-    const chunk = stream.read() as Buffer | null;
-    if (chunk !== null) {
-      chunks.push(chunk);
-      size += chunk.length;
-    } else if (stream.readableEnded) {
-      break;
-    } else {
-      await waitReadable(stream);
+  for await (const chunk of archive) {
+    bytes += chunk.length;
+    if (bytes - reported >= PROGRESS_STEP_BYTES) {
+      reported = bytes;
+      worker.reportProgress(bytes);
     }
+    yield chunk;
   }
-  const head = Buffer.concat(chunks);
-  if (head.length > 0 && !stream.readableEnded) {
-    stream.unshift(head);
-  }
-  return head;
 }
 
 function describeStreamError(error: unknown): unknown {

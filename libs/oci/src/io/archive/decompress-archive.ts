@@ -5,6 +5,7 @@ import { spawn } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import { detectCompression } from '../../core/media-types.ts';
+import { peek } from './decompress.ts';
 
 const MAGIC_BYTES = 10;
 const TAR_MAGIC_OFFSET = 257;
@@ -46,15 +47,7 @@ export function hasArchiveHeader(head: Buffer): boolean {
  */
 export async function decompressArchive(input: Readable): Promise<Readable> {
   const chunks = (input as AsyncIterable<Buffer>)[Symbol.asyncIterator]();
-  let head = Buffer.alloc(0);
-  while (head.length < MAGIC_BYTES) {
-    const next = await chunks.next();
-    if (next.done === true) {
-      break;
-    }
-    head = Buffer.concat([head, next.value]);
-  }
-  const source = prepend(head, chunks);
+  const { head, chunks: source } = await peek(chunks, MAGIC_BYTES);
   const decompressor = findDecompressor(head);
   return Readable.from(decompressor === undefined ? source : run(decompressor, source), {
     objectMode: false,
@@ -63,11 +56,6 @@ export async function decompressArchive(input: Readable): Promise<Readable> {
 
 function findDecompressor(head: Buffer): Decompressor | undefined {
   return DECOMPRESSORS.find(({ magic }) => magic.test(head.toString('hex', 0, MAGIC_BYTES)));
-}
-
-async function* prepend(head: Buffer, rest: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {
-  yield head;
-  yield* { [Symbol.asyncIterator]: () => rest };
 }
 
 /** Ends only after the program has exited, so truncated output never looks complete. */

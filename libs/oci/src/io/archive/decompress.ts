@@ -27,3 +27,24 @@ async function* splitFrames(source: AsyncIterable<Buffer>): AsyncGenerator<Uint8
   }
   splitter.finish();
 }
+
+/** Reads at least `sizeBytes` ahead, unless the source is shorter. `chunks` yields all content, including `head`. */
+export async function peek(
+  source: AsyncIterator<Buffer>,
+  sizeBytes: number,
+): Promise<{ readonly head: Buffer; readonly chunks: AsyncGenerator<Buffer> }> {
+  let head = Buffer.alloc(0);
+  while (head.length < sizeBytes) {
+    const next = await source.next();
+    if (next.done === true) {
+      break;
+    }
+    head = Buffer.concat([head, next.value]);
+  }
+  return { head, chunks: prepend(head, source) };
+}
+
+async function* prepend(head: Buffer, rest: AsyncIterator<Buffer>): AsyncGenerator<Buffer> {
+  yield head;
+  yield* { [Symbol.asyncIterator]: () => rest };
+}

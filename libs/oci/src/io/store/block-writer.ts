@@ -1,8 +1,6 @@
 import type { Hash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 
-import { trackStreamedBytes } from '@skep/io/buffer-gc';
-
 /** The chunk size of a Node.js file write. */
 const BLOCK_BYTES = 512 * 1024;
 
@@ -13,19 +11,21 @@ const BLOCK_BYTES = 512 * 1024;
 export class BlockWriter {
   readonly #file: FileHandle;
   readonly #hash: Hash;
+  readonly #onWritten: (bytes: number) => void;
   #block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   #spare = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   #filledBytes = 0;
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(file: FileHandle, hash: Hash) {
+  /** `onWritten` receives the size of each block once it is in the file. */
+  constructor(file: FileHandle, hash: Hash, onWritten: (bytes: number) => void = () => undefined) {
+    this.#onWritten = onWritten;
     this.#file = file;
     this.#hash = hash;
   }
 
   /** The caller may reuse `chunk` afterwards. @throws the file system error of this or an earlier write. */
   async write(chunk: Uint8Array): Promise<void> {
-    trackStreamedBytes(chunk.length);
     let offset = 0;
     while (offset < chunk.length) {
       const part = chunk.subarray(offset, offset + BLOCK_BYTES - this.#filledBytes);
@@ -50,7 +50,7 @@ export class BlockWriter {
     [this.#block, this.#spare] = [this.#spare, this.#block];
     this.#filledBytes = 0;
     this.#hash.update(full);
-    this.#writing = this.#file.appendFile(full);
+    this.#writing = this.#file.appendFile(full).then(() => this.#onWritten(full.length));
     // The next `write` or `end` reports the error.
     this.#writing.catch(() => undefined);
   }

@@ -12,13 +12,15 @@ import {
   type FileHandle,
 } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
+import { trackReceivedBytes } from '@skep/io/buffer-gc';
 import { isDiskFull, isErrno, moveAside, syncDirectory } from '@skep/io/fs';
 import { SwarmError, isSwarmError, unwrap } from '@skep/kernel';
 import { isDigest, parseDigest, type Digest } from '../../core/digest.ts';
 import type { Descriptor } from '../../core/manifest.ts';
 import { describeDiskError } from '../archive/no-space.ts';
 import { BlockWriter } from './block-writer.ts';
+import { IncomingBlob, IncomingBlobs } from './incoming-blobs.ts';
 
 /** Size limit for manifests and configurations, the same as in registries. */
 export const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
@@ -31,8 +33,11 @@ export type BytesListener = (bytes: number) => void;
 /** Pins a blob before it becomes visible to garbage collection. */
 export type PinBlob = (digest: Digest) => void;
 
+/** A `Readable`, or a source that reuses the buffer of its chunks. */
+export type BlobStream = AsyncIterable<Buffer> & { destroy(): void };
+
 /** Opens a blob at `offset`. It may be called again to resume after a failure. */
-export type BlobSource = (offset: number) => Promise<Readable>;
+export type BlobSource = (offset: number) => Promise<BlobStream>;
 
 /**
  * Content-addressed blob store in an OCI image layout (`oci-layout`, `blobs/<algorithm>/<hex>`). A blob is written to
@@ -40,6 +45,7 @@ export type BlobSource = (offset: number) => Promise<Readable>;
  */
 export class ContentStore {
   readonly root: string;
+  readonly incoming = new IncomingBlobs();
   readonly #ingesting = new Map<Digest, Promise<void>>();
 
   private constructor(root: string) {
@@ -142,6 +148,7 @@ export class ContentStore {
     let size = 0;
     try {
       for await (const chunk of stream as AsyncIterable<Buffer>) {
+        trackReceivedBytes(chunk.length);
         await writer.write(chunk);
         size += chunk.length;
       }
@@ -250,7 +257,10 @@ export class ContentStore {
         }
         throw describeDiskError(error, digest);
       })
-      .finally(() => this.#ingesting.delete(digest));
+      .finally(() => {
+        this.#ingesting.delete(digest);
+        this.incoming.end(digest);
+      });
     this.#ingesting.set(digest, promise);
     await promise;
   }
@@ -262,7 +272,14 @@ export class ContentStore {
       const { hash, offset } = await resumePoint(file, blob);
       onBytes(offset);
       if (offset < blob.size || blob.size === 0) {
-        await append({ file, hash, offset, blob, onBytes, stream: await source(offset) });
+        const stream = await source(offset);
+        const incoming = new IncomingBlob(blob.size, {
+          partial: temporary,
+          complete: this.blobPath(blob.digest),
+        });
+        incoming.onWritten(offset);
+        this.incoming.add(blob.digest, incoming);
+        await append({ file, hash, offset, blob, onBytes, stream, incoming });
       }
       if (hash.digest('hex') !== partsOf(blob.digest).hex) {
         await file.truncate(0);
@@ -334,13 +351,15 @@ async function append(transfer: {
   readonly offset: number;
   readonly blob: BlobInfo;
   readonly onBytes: BytesListener;
-  readonly stream: Readable;
+  readonly stream: BlobStream;
+  readonly incoming: IncomingBlob;
 }): Promise<void> {
-  const { file, hash, blob, onBytes, stream } = transfer;
-  const writer = new BlockWriter(file, hash);
+  const { file, hash, blob, onBytes, stream, incoming } = transfer;
+  const writer = new BlockWriter(file, hash, (bytes) => incoming.onWritten(bytes));
   let offset = transfer.offset;
   try {
-    for await (const chunk of stream as AsyncIterable<Buffer>) {
+    for await (const chunk of stream) {
+      trackReceivedBytes(stream instanceof Readable ? chunk.length : 0);
       offset += chunk.length;
       if (offset > blob.size) {
         throw new SwarmError(

@@ -5,10 +5,10 @@ import { readTextIfPresent, writeFileAtomically } from '@skep/io/fs';
 import { WriteRetry } from '@skep/io/write-retry';
 import { SwarmError, unwrap } from '@skep/kernel';
 import { z } from 'zod';
-import { isDigest, type Digest } from '../../core/digest.ts';
+import type { Digest } from '../../core/digest.ts';
 import { parseImageConfig, type ImageConfig } from '../../core/image-config.ts';
 import { parseManifest, type ImageManifest } from '../../core/manifest.ts';
-import { layerCompression, pushFormatSchema, type PushFormat } from '../../core/push-format.ts';
+import { layerCompression } from '../../core/push-format.ts';
 import {
   familiarReference,
   formatReference,
@@ -20,25 +20,29 @@ import { ArchivePool } from '../archive/archive-pool.ts';
 import { describeDiskError } from '../archive/no-space.ts';
 import { ContentStore } from './content-store.ts';
 import { LayerStore, chainIds, type UnpackedLayer } from './layer-store.ts';
+import {
+  ReferenceTable,
+  digestSchema,
+  referenceTargetSchema,
+  type ReferenceTarget,
+} from './reference-table.ts';
 
 const ID_PREFIX_PATTERN = /^(?:sha256:)?([0-9a-f]{1,64})$/;
-
-const digestSchema = z.string().refine((text) => isDigest(text), 'not a digest');
 
 const convertedLayerSchema = z.object({ diffId: digestSchema, digest: digestSchema, size: z.int() });
 
 const fileSchema = z.object({
   version: z.literal(1),
-  images: z.record(z.string(), z.object({ manifestDigest: digestSchema, taggedAtMs: z.number() })),
-  references: z.record(
+  images: z.record(
     z.string(),
     z.object({
-      imageId: digestSchema,
-      digest: digestSchema,
-      isLocal: z.boolean().optional(),
-      pushFormat: pushFormatSchema.optional(),
+      manifestDigest: digestSchema,
+      taggedAtMs: z.number(),
+      usedAtMs: z.number().optional(),
+      isAnonymous: z.boolean().optional(),
     }),
   ),
+  references: z.record(z.string(), referenceTargetSchema),
   convertedLayers: z.record(z.string(), convertedLayerSchema).default({}),
 });
 
@@ -50,16 +54,6 @@ export interface StoredImage {
   readonly manifest: ImageManifest;
   readonly config: ImageConfig;
   readonly taggedAtMs: number;
-}
-
-interface ReferenceTarget {
-  readonly imageId: Digest;
-  /** The digest of the manifest or index that the registry has under this name. */
-  readonly digest: Digest;
-  /** The image came from a peer, and no registry is known to have this digest. */
-  readonly isLocal?: boolean | undefined;
-  /** The output options of the build that created this name. */
-  readonly pushFormat?: PushFormat | undefined;
 }
 
 /** A full reference to assign to an image. */
@@ -77,7 +71,11 @@ export class ImageStore {
   readonly convertedLayers = new Map<string, z.infer<typeof convertedLayerSchema>>();
   readonly #file: string;
   readonly #images = new Map<Digest, StoredImage>();
-  readonly #references = new Map<string, ReferenceTarget>();
+  readonly #references = new ReferenceTable();
+  readonly #usedAtMs = new Map<Digest, number>();
+  readonly #anonymous = new Set<Digest>();
+  /** Whether a time of use has changed since the last write. */
+  #hasUnsavedUse = false;
   /** Reference counts of the blobs and layers that are protected from garbage collection. */
   readonly #pins = new Map<Digest, number>();
   #cached: () => readonly Digest[] = () => [];
@@ -102,7 +100,7 @@ export class ImageStore {
 
   /** Flushes pending writes and terminates the worker threads. */
   async close(): Promise<void> {
-    if (this.#retry.isScheduled) {
+    if (this.#retry.isScheduled || this.#hasUnsavedUse) {
       await this.#write().catch(() => undefined);
     }
     this.#retry.cancel();
@@ -115,9 +113,46 @@ export class ImageStore {
     return [...this.#images.values()];
   }
 
+  has(imageId: Digest): boolean {
+    return this.#images.has(imageId);
+  }
+
+  /** Returns when an image was last added, tagged, pinned, released or marked as used. */
+  usedAtMs(imageId: Digest): number {
+    return this.#usedAtMs.get(imageId) ?? 0;
+  }
+
+  /** Ignores digests that are not image IDs. The time is stored with the next write, or by {@link saveUse}. */
+  markUsed(imageId: Digest | undefined): void {
+    if (imageId !== undefined && this.#images.has(imageId)) {
+      this.#usedAtMs.set(imageId, Date.now());
+      this.#hasUnsavedUse = true;
+    }
+  }
+
+  /** Stores the times of use. Pinned images are in use now. */
+  async saveUse(): Promise<void> {
+    this.#pins.forEach((_count, digest) => this.markUsed(digest));
+    if (this.#hasUnsavedUse) {
+      await this.#retry.writeOrDefer(() => this.#write());
+    }
+  }
+
+  /** Whether an image has never had a name, in contrast to one that has lost its tag to another image. */
+  isAnonymous(imageId: Digest): boolean {
+    return this.#anonymous.has(imageId);
+  }
+
+  /** Treats an image without a name like one that has lost its tag. */
+  async clearAnonymous(imageId: Digest): Promise<void> {
+    if (this.#anonymous.delete(imageId)) {
+      await this.#save();
+    }
+  }
+
   /** Returns the full references of an image (`docker.io/library/busybox:latest`, `...@sha256:...`). */
   referencesOf(imageId: Digest): readonly string[] {
-    return [...this.#references].filter(([, target]) => target.imageId === imageId).map(([name]) => name);
+    return this.#references.namesOf(imageId);
   }
 
   /** Returns the digest references under which a registry has an image. */
@@ -188,13 +223,20 @@ export class ImageStore {
     readonly manifestDigest: Digest;
     readonly references: readonly ImageName[];
   }): Promise<StoredImage> {
+    this.markUsed(this.findManifest(image.manifestDigest)?.id);
     await this.layers.flush();
     const stored = await this.#read(image.manifestDigest, Date.now());
+    if (image.references.length > 0) {
+      this.#anonymous.delete(stored.id);
+    } else if (!this.#images.has(stored.id)) {
+      this.#anonymous.add(stored.id);
+    }
     this.#images.set(stored.id, stored);
+    this.markUsed(stored.id);
     for (const { name, ...target } of image.references) {
       const before = this.#references.get(name);
-      const pushFormat = before?.imageId === stored.id ? before.pushFormat : undefined;
-      this.#references.set(name, { imageId: stored.id, pushFormat, ...target });
+      const { pushFormat, builtFor } = before?.imageId === stored.id ? before : {};
+      this.#references.set(name, { imageId: stored.id, pushFormat, builtFor, ...target });
     }
     await this.#save();
     return stored;
@@ -204,7 +246,7 @@ export class ImageStore {
   async tag(
     imageId: Digest,
     name: string,
-    target: Partial<Pick<ReferenceTarget, 'digest' | 'pushFormat'>> = {},
+    target: Partial<Pick<ReferenceTarget, 'digest' | 'pushFormat' | 'builtFor'>> = {},
   ): Promise<void> {
     const image = this.#images.get(imageId);
     if (image === undefined) {
@@ -212,6 +254,8 @@ export class ImageStore {
     }
     this.#references.set(name, { imageId, digest: image.manifestDigest, ...target });
     this.#images.set(imageId, { ...image, taggedAtMs: Date.now() });
+    this.#anonymous.delete(imageId);
+    this.markUsed(imageId);
     await this.#save();
   }
 
@@ -229,6 +273,8 @@ export class ImageStore {
       this.#references.delete(name);
     }
     this.#images.delete(imageId);
+    this.#usedAtMs.delete(imageId);
+    this.#anonymous.delete(imageId);
     const diffIds = new Set(this.list().flatMap(({ config }) => config.diffIds));
     for (const [key, { diffId }] of this.convertedLayers) {
       if (!diffIds.has(diffId)) {
@@ -251,10 +297,12 @@ export class ImageStore {
 
   /**
    * Protects blobs and layers (by digest or chain ID) from garbage collection until the returned function is called.
+   * An image ID among them marks that image as in use.
    */
   pin(digests: readonly Digest[]): () => void {
     for (const digest of digests) {
       this.#pins.set(digest, (this.#pins.get(digest) ?? 0) + 1);
+      this.markUsed(digest);
     }
     let isReleased = false;
     return () => {
@@ -263,6 +311,7 @@ export class ImageStore {
       }
       isReleased = true;
       for (const digest of digests) {
+        this.markUsed(digest);
         const count = (this.#pins.get(digest) ?? 1) - 1;
         if (count === 0) {
           this.#pins.delete(digest);
@@ -289,10 +338,8 @@ export class ImageStore {
     this.#cached = cached;
   }
 
-  /** Whether the image or its top layer is pinned. */
-  isPinned(image: StoredImage): boolean {
-    const top = chainIds(image.config.diffIds).at(-1);
-    return this.#pins.has(image.id) || (top !== undefined && this.#pins.has(top));
+  isPinned(imageId: Digest): boolean {
+    return this.#pins.has(imageId);
   }
 
   /**
@@ -329,7 +376,7 @@ export class ImageStore {
         chains.add(chainId);
       }
     }
-    for (const target of this.#references.values()) {
+    for (const [, target] of this.#references.entries()) {
       blobs.add(target.digest);
     }
     return { blobs, chains };
@@ -380,9 +427,17 @@ export class ImageStore {
         `${this.#file} is corrupt; move it away to start with an empty image list`,
       );
     }
-    for (const [id, { manifestDigest, taggedAtMs }] of Object.entries(parsed.data.images)) {
+    for (const [id, { manifestDigest, taggedAtMs, usedAtMs, isAnonymous }] of Object.entries(
+      parsed.data.images,
+    )) {
       try {
         this.#images.set(id, await this.#read(manifestDigest, taggedAtMs));
+        // Earlier releases did not store the last use, which may have been a moment ago.
+        this.#usedAtMs.set(id, usedAtMs ?? Date.now());
+        this.#hasUnsavedUse ||= usedAtMs === undefined;
+        if (isAnonymous === true) {
+          this.#anonymous.add(id);
+        }
       } catch (error: unknown) {
         if (!(error instanceof SwarmError)) {
           throw error;
@@ -409,13 +464,15 @@ export class ImageStore {
   /** Serializes writes. A queued write includes all changes up to its start. */
   #write(): Promise<void> {
     return this.#saving.run(() => {
-      const images = [...this.#images.values()].map(
-        ({ id, manifestDigest, taggedAtMs }) => [id, { manifestDigest, taggedAtMs }] as const,
-      );
+      this.#hasUnsavedUse = false;
+      const images = this.list().map(({ id, manifestDigest, taggedAtMs }) => {
+        const use = { usedAtMs: this.usedAtMs(id), ...(this.isAnonymous(id) ? { isAnonymous: true } : {}) };
+        return [id, { manifestDigest, taggedAtMs, ...use }] as const;
+      });
       const file = {
         version: 1,
         images: Object.fromEntries(images),
-        references: Object.fromEntries(this.#references),
+        references: Object.fromEntries(this.#references.entries()),
         convertedLayers: Object.fromEntries(this.convertedLayers),
       };
       return writeFileAtomically(this.#file, JSON.stringify(file, null, 1));

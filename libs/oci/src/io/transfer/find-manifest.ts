@@ -2,19 +2,15 @@ import { isSwarmError } from '@skep/kernel';
 import type { Digest } from '../../core/digest.ts';
 import { formatReference, repositoryName, type ImageReference } from '../../core/reference.ts';
 import type { RegistryClient, RemoteManifest } from '../registry/registry-client.ts';
+import type { BlobStream } from '../store/content-store.ts';
 import type { ImageStore } from '../store/image-store.ts';
 
 /** The source of a pull: a registry, or peers that have the image. */
-export type ImageReader = Pick<RegistryClient, 'getManifest' | 'findDigest' | 'openBlob'> & {
-  /** Defaults to the base layer first, with the default concurrency. */
-  readonly layerOrder?: LayerOrder;
+export type ImageReader = Pick<RegistryClient, 'getManifest' | 'findDigest'> & {
+  openBlob(digest: Digest, offset: number, signal?: AbortSignal): Promise<BlobStream>;
+  /** Overrides the number of layers that are downloaded at a time. */
+  readonly layerConcurrency?: number;
 };
-
-export interface LayerOrder {
-  /** Index of the first layer to download. The order wraps around. */
-  readonly first: number;
-  readonly concurrency: number;
-}
 
 /** Manifests are read from the store if present, otherwise from the registry. */
 export interface ManifestSource {

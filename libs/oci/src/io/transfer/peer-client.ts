@@ -1,16 +1,17 @@
 import { createHash } from 'node:crypto';
-import type { Readable } from 'node:stream';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
-import { HttpPool, type PoolResponse } from '@skep/io/http-pool';
+import { DownloadPool, type Download } from '@skep/io/download-pool';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { Digest } from '../../core/digest.ts';
 import type { RemoteManifest } from '../registry/registry-client.ts';
-import { readBody } from '../registry/registry-response.ts';
 import { DOCUMENT_BYTES_MAX } from '../store/content-store.ts';
-import type { ImageReader, LayerOrder } from './find-manifest.ts';
+import type { ImageReader } from './find-manifest.ts';
 
 /** Header of a manifest response: the comma-separated digest references under which registries have the image. */
 export const REGISTRY_NAMES_HEADER = 'skep-registry-names';
+
+/** Value of the request header `prefer` (RFC 7240): wait for the download of a missing blob to start. */
+export const PREFER_WAIT = 'wait=3';
 
 /** Short, because peers are on the same network. */
 const CONNECT_TIMEOUT_MS = 3_000;
@@ -18,15 +19,15 @@ const HEADERS_TIMEOUT_MS = 15_000;
 const BODY_TIMEOUT_MS = 30_000;
 /** A few downloads saturate the network, and a layer that completes sooner can be served to other peers sooner. */
 const LAYER_CONCURRENCY = 2;
-/** An interrupted layer can resume on another connection. */
-const CONNECTIONS_MAX = 4;
 const NAMES_MAX = 100;
 
-/** A node that has the image, or is pulling it and serves the layers that it has. */
+/** A node that has the image, or is pulling it and serves what it has received. */
 export interface ImagePeer {
   readonly id: string;
   /** host:port */
   readonly addr: string;
+  /** The leader has chosen this node, which is still pulling the image, to relieve the nodes that have it. */
+  readonly isRelay?: boolean | undefined;
   readonly tls: ConnectionOptions;
   /** Verifies the peer's identity before any request. Returns an error on a mismatch. */
   readonly verify: (socket: TLSSocket) => Error | undefined;
@@ -34,26 +35,21 @@ export interface ImagePeer {
 
 interface Peer {
   readonly id: string;
-  readonly origin: string;
-  readonly pool: HttpPool;
-  inFlight: number;
+  readonly pool: DownloadPool;
+  readonly isRelay: boolean;
+  /** Whether a request may wait for the peer's own download. One wait in vain ends that. */
+  isAwaited: boolean;
   hasFailed: boolean;
   /** Number of failed transfers, by blob. */
   readonly failures: Map<Digest, number>;
 }
 
-type PeerResponse = PoolResponse;
-
 /**
- * Pulls an image from several peers in parallel. Each blob comes from the least loaded peer, and fails over to another
- * one if it is interrupted or corrupt.
+ * Pulls an image from several peers in parallel. Each blob comes from the relay or else the least loaded peer, and
+ * fails over to another one if it is interrupted or corrupt.
  */
 export class PeerClient implements ImageReader {
-  /**
-   * Nodes that pull at the same time start at different layers, so that they can serve each other. The offset is the
-   * number of peers, which grows by one for each node.
-   */
-  readonly layerOrder: LayerOrder;
+  readonly layerConcurrency = LAYER_CONCURRENCY;
   readonly #peers: readonly Peer[];
   /** The last source of each blob. Another request for the blob means that this source failed. */
   readonly #lastSource = new Map<Digest, Peer>();
@@ -63,13 +59,12 @@ export class PeerClient implements ImageReader {
   constructor(peers: readonly ImagePeer[]) {
     this.#peers = peers.map((peer) => ({
       id: peer.id,
-      origin: `https://${peer.addr}`,
       pool: poolOf(peer),
-      inFlight: 0,
+      isRelay: peer.isRelay === true,
+      isAwaited: peer.isRelay === true,
       hasFailed: false,
       failures: new Map<Digest, number>(),
     }));
-    this.layerOrder = { first: peers.length - 1, concurrency: LAYER_CONCURRENCY };
   }
 
   get failed(): readonly string[] {
@@ -81,8 +76,8 @@ export class PeerClient implements ImageReader {
     return this.#registryNames;
   }
 
-  async close(): Promise<void> {
-    await Promise.all(this.#peers.map(({ pool }) => pool.destroy()));
+  close(): void {
+    this.#peers.forEach(({ pool }) => pool.destroy());
   }
 
   /** Peers do not resolve tags. The leader does. */
@@ -92,9 +87,9 @@ export class PeerClient implements ImageReader {
 
   async getManifest(digest: Digest, signal?: AbortSignal): Promise<RemoteManifest> {
     const { bytes, response } = await this.#document('manifests', digest, signal);
-    const names = response.headers[REGISTRY_NAMES_HEADER];
-    this.#registryNames = typeof names === 'string' ? names.split(',').slice(0, NAMES_MAX) : [];
-    return { bytes, digest, mediaType: String(response.headers['content-type'] ?? '') };
+    const names = response.headers.get(REGISTRY_NAMES_HEADER);
+    this.#registryNames = names?.split(',').slice(0, NAMES_MAX) ?? [];
+    return { bytes, digest, mediaType: response.headers.get('content-type') ?? '' };
   }
 
   /** Fetches a small blob and verifies its digest. */
@@ -102,21 +97,20 @@ export class PeerClient implements ImageReader {
     return (await this.#document('blobs', digest, signal)).bytes;
   }
 
-  async openBlob(digest: Digest, offset: number, signal?: AbortSignal): Promise<Readable> {
-    return (await this.#request({ kind: 'blobs', digest, offset, signal })).body;
+  openBlob(digest: Digest, offset: number, signal?: AbortSignal): Promise<Download> {
+    return this.#request({ kind: 'blobs', digest, offset, signal });
   }
 
   async #document(
     kind: 'manifests' | 'blobs',
     digest: Digest,
     signal: AbortSignal | undefined,
-  ): Promise<{ readonly bytes: Buffer; readonly response: PeerResponse }> {
+  ): Promise<{ readonly bytes: Buffer; readonly response: Download }> {
     let failure: unknown;
     for (const _ of this.#peers) {
       const response = await this.#request({ kind, digest, offset: 0, signal });
       try {
-        const { statusCode: status, headers, body } = response;
-        const bytes = await readBody({ status, headers, body }, DOCUMENT_BYTES_MAX);
+        const bytes = await readDocument(response);
         const [algorithm = '', hex] = digest.split(':');
         if (createHash(algorithm).update(bytes).digest('hex') === hex) {
           this.#lastSource.delete(digest);
@@ -135,42 +129,39 @@ export class PeerClient implements ImageReader {
     readonly digest: Digest;
     readonly offset: number;
     readonly signal: AbortSignal | undefined;
-  }): Promise<PeerResponse> {
+  }): Promise<Download> {
     const { kind, digest, offset, signal } = request;
+    const isBlob = kind === 'blobs';
     this.#recordFailure(digest);
     const candidates = new Set(this.#peers);
     const reasons: string[] = [];
     for (
-      let peer = selectPeer(candidates, digest);
+      let peer = selectPeer(candidates, request);
       peer !== undefined;
-      peer = selectPeer(candidates, digest)
+      peer = selectPeer(candidates, request)
     ) {
       candidates.delete(peer);
-      const source = peer;
-      const release = (): void => {
-        source.inFlight -= 1;
-      };
-      source.inFlight += 1;
       try {
-        const response = await peer.pool.request(`${peer.origin}/v2/image/${kind}/${digest}`, {
-          headers: offset === 0 ? {} : { range: `bytes=${String(offset)}-` },
-          signal: signal ?? null,
+        const response = await peer.pool.get(`/v2/image/${kind}/${digest}`, {
+          headers: {
+            ...(offset === 0 ? {} : { range: `bytes=${String(offset)}-` }),
+            ...(isBlob && peer.isAwaited ? { prefer: PREFER_WAIT } : {}),
+          },
+          signal,
         });
-        if (response.statusCode === (offset === 0 ? 200 : 206)) {
-          this.#lastSource.set(digest, source);
-          response.body.once('close', release);
+        if (response.status === (offset === 0 ? 200 : 206)) {
+          this.#lastSource.set(digest, peer);
           return response;
         }
-        await response.body.dump();
-        if (response.statusCode === 404) {
-          // Not a failure: the peer may still be pulling this layer.
-          release();
+        response.destroy();
+        if (response.status === 404) {
+          // Not a failure: the peer may not have reached this layer yet.
+          peer.isAwaited &&= !isBlob;
           reasons.push(`${peer.id}: not found`);
           continue;
         }
-        throw new SwarmError('unavailable', `status ${String(response.statusCode)}`);
+        throw new SwarmError('unavailable', `status ${String(response.status)}`);
       } catch (cause) {
-        release();
         if (signal?.aborted === true) {
           throw new SwarmError('cancelled', 'the transfer was cancelled', { cause });
         }
@@ -190,12 +181,19 @@ export class PeerClient implements ImageReader {
   }
 }
 
-/** Ranks peers by failures for this blob, then any failure, then load, then proximity. */
-function selectPeer(peers: Iterable<Peer>, digest: Digest): Peer | undefined {
+/**
+ * Ranks peers by failures for this blob, then any failure, then role, then load, then proximity. A relay is the first
+ * choice for a blob and the last for a manifest, which only a node with the complete image serves.
+ */
+function selectPeer(
+  peers: Iterable<Peer>,
+  { kind, digest }: { readonly kind: 'manifests' | 'blobs'; readonly digest: Digest },
+): Peer | undefined {
   const cost = (peer: Peer): readonly number[] => [
     peer.failures.get(digest) ?? 0,
     Number(peer.hasFailed),
-    peer.inFlight,
+    Number(peer.isRelay !== (kind === 'blobs')),
+    peer.pool.activeCount,
   ];
   return [...peers].toSorted((a, b) => {
     const other = cost(b);
@@ -207,13 +205,24 @@ function selectPeer(peers: Iterable<Peer>, digest: Digest): Peer | undefined {
   })[0];
 }
 
-function poolOf({ addr, tls, verify }: ImagePeer): HttpPool {
-  return HttpPool.peer(addr, {
+async function readDocument(response: Download): Promise<Buffer> {
+  if (response.sizeBytes > DOCUMENT_BYTES_MAX) {
+    response.destroy();
+    throw new SwarmError('too_large', 'the response is too large for a manifest or configuration');
+  }
+  const chunks: Buffer[] = [];
+  for await (const chunk of response) {
+    chunks.push(Buffer.from(chunk));
+  }
+  return Buffer.concat(chunks);
+}
+
+function poolOf({ addr, tls, verify }: ImagePeer): DownloadPool {
+  return new DownloadPool(addr, {
     tls,
     verify,
-    connectTimeout: CONNECT_TIMEOUT_MS,
-    connections: CONNECTIONS_MAX,
-    headersTimeout: HEADERS_TIMEOUT_MS,
-    bodyTimeout: BODY_TIMEOUT_MS,
+    connectTimeoutMs: CONNECT_TIMEOUT_MS,
+    headersTimeoutMs: HEADERS_TIMEOUT_MS,
+    bodyTimeoutMs: BODY_TIMEOUT_MS,
   });
 }

@@ -185,11 +185,7 @@ async function fetchLayers(
 ): Promise<void> {
   const { store, signal } = request;
   const report = request.onProgress ?? (() => undefined);
-  const { first, concurrency } = request.client.layerOrder ?? {
-    first: 0,
-    concurrency: DOWNLOADS_MAX,
-  };
-  const limit = limitConcurrency(concurrency);
+  const limit = limitConcurrency(request.client.layerConcurrency ?? DOWNLOADS_MAX);
   const chains = chainIds(diffIds);
   const isUnpacked = chains.map((chainId) => store.layers.get(chainId) !== undefined);
   // A sibling's failure stops the other transfers.
@@ -200,20 +196,17 @@ async function fetchLayers(
     const status = isUnpacked[index] === true ? 'Already exists' : 'Pulling fs layer';
     report({ id: shortDigest(layer.digest), status });
   });
-  const downloads = new Map<number, Promise<void>>();
-  const layers = [...manifest.layers.entries()];
-  const start = first % Math.max(1, layers.length);
-  for (const [index, layer] of [...layers.slice(start), ...layers.slice(0, start)]) {
+  const downloads = manifest.layers.map((layer, index) => {
     const download = limit(() => downloadLayer(linkedRequest, layer, isUnpacked[index] === true));
     download.catch((error: unknown) => {
       failure.abort(error);
     });
-    downloads.set(index, download);
-  }
+    return download;
+  });
   const archives = manifest.layers.map((layer, index) => {
     const id = shortDigest(layer.digest);
     return async (): Promise<LayerArchive> => {
-      await downloads.get(index);
+      await downloads[index];
       return {
         archivePath: store.content.blobPath(layer.digest),
         diffId: diffIds[index] ?? '',
