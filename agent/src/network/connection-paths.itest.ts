@@ -165,6 +165,67 @@ describe('every connection path', () => {
   });
 });
 
+describe.each([
+  { place: 'remote', client: 'web1', target: WEB2 },
+  { place: 'local', client: 'next', target: WEB1 },
+])('a bulk connection to the VIP of a $place task', ({ client, target }) => {
+  const host = (command: string): Promise<string> => hosts.host(1).shell(command);
+  const transfer = (megabytes: number, scenario: string, pauseMs = PAUSE_MS): Promise<string> =>
+    from(client, `BULK_MB=${String(megabytes)} ${node('pause-client', pauseMs, scenario, target)}`);
+
+  /** Returns the share of a transfer that passes through netfilter on the client's host. */
+  async function filteredShare(): Promise<number> {
+    const chain = 'ip watch forward { type filter hook forward priority 10; }';
+    await host(`nft "add table ip watch; add chain ${chain}; add rule ip watch forward counter"`);
+    expect(await transfer(50, 'client-resumes', 0)).toBe(`${target} client-resumes ok`);
+    const counter = await host('nft list table ip watch; nft delete table ip watch');
+    return Number(/bytes (\d+)/.exec(counter)?.[1]) / (2 * 50 * 2 ** 20);
+  }
+
+  test('takes the fast path, with valid checksums', async () => {
+    expect(await filteredShare()).toBeLessThan(0.1);
+    // Without offloading, the sending host computes the checksums and the receiver verifies them.
+    const offload = (state: string): Promise<string[]> =>
+      Promise.all(hosts.all.map((each) => each.shell(`ethtool -K eth0 tx ${state}`)));
+    expect((await offload('off')).join()).toMatch(/tx-checksum.*: off/);
+    onTestFinished(async () => void (await offload('on')));
+    expect(await filteredShare()).toBeLessThan(0.1);
+  });
+
+  test('survives a pause, a half-close and a restart of the daemon', async () => {
+    await setTimeouts(1, 'unacknowledged', 'max_retrans');
+    onTestFinished(() => setTimeouts(300, 'unacknowledged', 'max_retrans'));
+    const scenarios = ['server-resumes', 'client-half-closes', 'server-half-closes'];
+    const output = transfer(20, scenarios.join(','));
+    await hosts.host(1).crash();
+    await hosts.host(1).start();
+    await setServing('web1', 'web2');
+    expect((await output).split('\n')).toEqual(scenarios.map((one) => `${target} ${one} ok`));
+  });
+
+  test('stays half-closed in conntrack after the acknowledgement of its FIN', async () => {
+    const output = transfer(20, 'client-half-closes');
+    const entries = `grep 'dst=${target.split('/')[0] ?? ''} ' /proc/net/nf_conntrack`;
+    await until('the entry is half-closed', async () => (await host(entries)).includes('CLOSE_WAIT'));
+    expect(await output).toBe(`${target} client-half-closes ok`);
+  });
+
+  test('stays on the slow path without the timeout policy, which returns after a firewall reload', async () => {
+    await host('nft flush table ip skep_timeouts');
+    expect(await filteredShare()).toBeGreaterThan(0.9);
+    await host('nft flush ruleset');
+    await until('the table is restored', async () =>
+      (await host('nft list tables')).includes('skep_timeouts'),
+    );
+    expect(await filteredShare()).toBeLessThan(0.1);
+  });
+});
+
+test('a reset arrives after conntrack has missed more than half of the sequence numbers', async () => {
+  const command = `BULK_MB=2200 ${node('pause-client', 0, 'server-resets', WEB1)}`;
+  expect(await from('next', command)).toBe(`${WEB1} server-resets ECONNRESET`);
+});
+
 test.each([
   { entry: 1, target: '10.88.0.1/8002' },
   { entry: 2, target: '10.88.0.2/8001' },

@@ -349,7 +349,6 @@ test('keeps the tunnel while the daemon is down, and adopts it afterwards', asyn
       h2.shell('ip -o link show skx1001'),
     ]);
   const before = await state();
-  await h2.untilWritten({ endpoints: ENDPOINTS });
   await h2.crash();
   await untilConnected();
   await h2.start();

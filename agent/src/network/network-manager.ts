@@ -48,16 +48,16 @@ import { releaseParents, withParent } from './macvlan/parent-links.ts';
 import type { NetworkManagerOptions } from './network-options.ts';
 import { parseDeniedFlows } from './nft/parse-denials.ts';
 import { ourTables } from './nft/render-nft.ts';
-import { planNetworks } from './plan/plan.ts';
+import type { NetworkPlan } from './plan/plan.ts';
+import { NetworkPlanner } from './plan/planner.ts';
 import { PublishedPorts } from './ports/published-ports.ts';
 import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
+import { ClusterStore } from './state/cluster-store.ts';
 import { overlayPools } from './state/ipv6-overlays.ts';
 import { projectOfContainer } from './state/isolation.ts';
 import { LocalNetworkStore } from './state/local-network-store.ts';
 import { DEFAULT_NAMING, type Naming } from './state/naming.ts';
-import { ClusterFile, toClusterFile, StateFile } from './state/state-file.ts';
-import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from './state/state.ts';
-import { writeDelayMs } from './state/write-delay.ts';
+import { poolsOf, type ClusterUpdate, type LocalNetwork, type PredefinedIds } from './state/state.ts';
 
 /** Manages all networks of one host. Open it, pass `provider` to the engine, then set the cluster state. */
 export class NetworkManager implements NetworkApi {
@@ -78,14 +78,16 @@ export class NetworkManager implements NetworkApi {
   readonly #fastPath: FastPath;
   readonly #resolvers: HostResolvers;
   readonly #localStore: LocalNetworkStore;
-  readonly #clusterFile: StateFile<ClusterFile>;
+  readonly #clusterStore: ClusterStore;
+  readonly #planner = new NetworkPlanner();
+  /** The deletion of the conntrack entries that the last pass has made stale. */
+  #cleanup: Promise<void> | undefined;
   #predefined: PredefinedIds = { hostId: '', noneId: '', createdAtMs: 0 };
   #foreignSubnets: readonly string[] = [];
   #hostAddresses: readonly string[] = [];
   #hostIpv6Addresses: readonly string[] = [];
   #listings = { addresses: '', routes: '' };
   #rotation = 0;
-  #persistTimer: NodeJS.Timeout | undefined;
   #isAdopted = false;
   #isClosed = false;
 
@@ -108,7 +110,7 @@ export class NetworkManager implements NetworkApi {
     });
     this.#netns = new NetnsDirectory(join(options.runDir, 'netns'));
     this.#localStore = new LocalNetworkStore(options.stateDir, this.#logger);
-    this.#clusterFile = new StateFile(options.stateDir, 'cluster.json', ClusterFile);
+    this.#clusterStore = new ClusterStore(options.stateDir, this.#logger);
     this.#reconciler = new KernelReconciler({
       naming: this.#naming,
       logger: this.#logger,
@@ -119,7 +121,9 @@ export class NetworkManager implements NetworkApi {
       onObserved: (observation) => {
         this.#onObserved(observation);
       },
-      onReconciled: (plan, isNewTable) => void this.#flows.applied(plan.udpPorts, isNewTable),
+      onReconciled: (plan, isNewTable) => {
+        this.#cleanup = this.#flows.applied(plan, isNewTable);
+      },
     });
     this.#dns = new DnsServer(
       {
@@ -162,36 +166,36 @@ export class NetworkManager implements NetworkApi {
     return manager;
   }
 
-  async setClusterState(state: ClusterNetworkState): Promise<void> {
-    const usedIpv6 = this.#host.usesIpv6;
-    this.#host.setCluster(state);
-    this.#ports.reserved.setSettings(state.portSettings);
-    this.encryption.setCluster(state);
-    if (this.#host.usesIpv6 !== usedIpv6) {
-      this.#observeIpv6();
-    }
-    this.#persistClusterSoon(state);
-    for (const clash of this.#host.conflictingNetworks().values()) {
-      this.#logger.error(
-        { clash },
-        'skipped an overlay network whose subnet conflicts with an address in use',
-      );
-    }
-    if (this.#isAdopted) {
+  async updateCluster(update: ClusterUpdate): Promise<void> {
+    const { topology } = update;
+    const isNewTopology = topology !== this.#host.cluster;
+    const usedIpv6 = isNewTopology && this.#host.usesIpv6;
+    this.#host.updateCluster(update);
+    this.#clusterStore.save(this.#host, update);
+    if (isNewTopology) {
+      this.#ports.reserved.setSettings(topology.portSettings);
+      this.encryption.setCluster(topology);
+      if (this.#host.usesIpv6 !== usedIpv6) {
+        this.#observeIpv6();
+      }
       this.#observeUnderlay();
-      await this.#flows.cleanAfter(state, this.#reconciler.reconcile());
+      for (const clash of this.#host.conflictingNetworks().values()) {
+        this.#logger.error(
+          { clash },
+          'skipped an overlay network whose subnet conflicts with an address in use',
+        );
+      }
     }
+    await this.#reconcileIfAdopted();
+    await this.#cleanup;
   }
 
   async clearClusterState(): Promise<void> {
-    this.#host.setCluster(undefined);
+    this.#host.updateCluster(undefined);
     this.#ports.reserved.setSettings(undefined);
     this.encryption.setCluster(undefined);
-    this.#flows.begin(undefined);
-    this.#persistCluster();
-    if (this.#isAdopted) {
-      await this.#reconciler.reconcile();
-    }
+    this.#clusterStore.save(this.#host);
+    await this.#reconcileIfAdopted();
   }
 
   async createLocalNetwork(spec: LocalNetworkSpec): Promise<NetworkDetails> {
@@ -267,7 +271,7 @@ export class NetworkManager implements NetworkApi {
   }
 
   listServices(networkId: string): ServiceView[] {
-    return this.#host.cluster === undefined ? [] : serviceViews(this.#host.cluster, networkId);
+    return serviceViews(this.#host, networkId);
   }
 
   inspectNetwork(reference: string): NetworkDetails {
@@ -310,9 +314,7 @@ export class NetworkManager implements NetworkApi {
       return;
     }
     this.#isClosed = true;
-    if (this.#persistTimer !== undefined) {
-      this.#persistCluster();
-    }
+    this.#clusterStore.close(this.#host);
     await this.#reconciler.close();
     await this.encryption.close();
     this.#fastPath.close();
@@ -346,7 +348,6 @@ export class NetworkManager implements NetworkApi {
     await Promise.all([this.encryption.start(), this.#ports.reserved.start()]);
     this.#loadLocal();
     this.#loadCluster();
-    this.#flows.begin(this.#host.cluster);
   }
 
   #onObserved(observation: Observation): void {
@@ -355,6 +356,7 @@ export class NetworkManager implements NetworkApi {
     this.#hostAddresses = parseHostAddresses(this.#naming, addresses);
     this.#hostIpv6Addresses = parseHostIpv6Addresses(this.#naming, addresses);
     this.#ports.mesh.dockerPorts = observation.dockerMeshPorts;
+    this.#ports.invalidate();
     this.#foreignSubnets = parseForeignSubnets(this.#naming, addresses);
     const gateways = parseGateways(observation.listings.routes);
     const resolvers = this.#resolvers.read().nameservers;
@@ -388,34 +390,32 @@ export class NetworkManager implements NetworkApi {
     }
   }
 
-  /** The saved cluster state is only a cache. If it is corrupt, it is ignored and the managers send it again. */
   #loadCluster(): void {
-    try {
-      const file = this.#clusterFile.read();
-      this.#host.restoreNodeIndexes(file?.nodeIndexes ?? {});
-      if (file?.state !== undefined) {
-        this.#host.setCluster({ ...file.state, portSettings: this.#ports.reserved.settings, isCached: true });
-        this.#observeUnderlay();
-      }
-    } catch (err) {
-      this.#logger.warn({ err }, 'failed to read the saved cluster network state');
+    const { nodeIndexes = {}, update } = this.#clusterStore.read() ?? {};
+    this.#host.restoreNodeIndexes(nodeIndexes);
+    if (update !== undefined) {
+      const topology = { ...update.topology, portSettings: this.#ports.reserved.settings, isCached: true };
+      this.#host.updateCluster({ ...update, topology });
+      this.#observeUnderlay();
     }
   }
 
   async #onAdopted(): Promise<void> {
-    this.#host.earlierContainers = await findEarlierContainers(this.#naming, this.#host);
+    this.#host.setEarlierContainers(await findEarlierContainers(this.#naming, this.#host));
     this.#isAdopted = true;
     this.#observeUnderlay();
     await this.#reconciler.reconcile();
   }
 
-  #plan(): ReturnType<typeof planNetworks> {
+  #plan(): NetworkPlan {
     const hasFastPath = this.#host.cluster !== undefined && this.#fastPath.isSupported;
-    this.#host.observed = { ...this.#host.observed, hasFastPath };
+    if (hasFastPath !== this.#host.observed.hasFastPath) {
+      this.#host.observed = { ...this.#host.observed, hasFastPath };
+    }
     if (this.#host.observed.ipv6 === undefined) {
       this.#observeIpv6();
     }
-    return planNetworks(this.#ports.apply(this.#host.planInput(), this.#host.meshPorts()));
+    return this.#planner.plan(this.#ports.apply(this.#host.planInput(), () => this.#host.meshPorts()));
   }
 
   #newNetwork(spec: LocalNetworkSpec, isDefault: boolean): LocalNetwork {
@@ -463,22 +463,5 @@ export class NetworkManager implements NetworkApi {
   #persistLocal(mustSucceed = false): void {
     const networks = [...this.#host.localNetworks.values()];
     this.#localStore.write({ predefined: this.#predefined, networks }, mustSucceed);
-  }
-
-  /** Debounces writes, longer for a large state. The managers send a lost state again. */
-  #persistClusterSoon(state: ClusterNetworkState): void {
-    this.#persistTimer ??= setTimeout(() => {
-      try {
-        this.#persistCluster();
-      } catch (err) {
-        this.#logger.error({ err }, 'failed to write the cluster network state');
-      }
-    }, writeDelayMs(state)).unref();
-  }
-
-  #persistCluster(): void {
-    clearTimeout(this.#persistTimer);
-    this.#persistTimer = undefined;
-    this.#clusterFile.write(toClusterFile(this.#host.cluster, this.#host.nodeIndexes), { isDurable: false });
   }
 }

@@ -376,7 +376,6 @@ describe('established flows', () => {
 
   test('use the eBPF fast path without losing packets or counter updates', async () => {
     // The restarted network manager replaces the eBPF programs of the previous one.
-    await hosts.host(2).untilWritten({ endpoints });
     await hosts.host(2).crash();
     await hosts.host(2).start();
     await push();
@@ -499,7 +498,6 @@ describe('restart and removal', () => {
   test('a restarted network manager changes nothing and serves DNS from its saved state', async () => {
     const host = hosts.host(2);
     const before = await listing(host);
-    await host.untilWritten({ endpoints });
     await host.crash();
     expect(await inside('web2', ping('10.0.1.11'))).toBe('reached');
     expect(await hosts.client(netcat('10.88.0.2', 8080))).toBe('web2 10.88.0.200');
@@ -514,7 +512,6 @@ describe('restart and removal', () => {
   test('repairs changes made by other programs', async () => {
     const host = hosts.host(1);
     const before = await listing(host);
-    await host.untilWritten({ endpoints });
     await host.shell('ip route flush table 5300; nft delete table ip skep; ip link del skx1001');
     await host.crash();
     await host.start();
@@ -528,7 +525,6 @@ describe('restart and removal', () => {
     const countZoned = (): Promise<string> =>
       host.shell('nft list set ip skep told_apart | grep -c 10.0.0.11 || true');
     await serving('web2', false);
-    await host.untilWritten({ endpoints });
     await host.crash();
     await host.shell('nft flush chain ip skep prerouting_guard; nft delete set ip skep told_apart');
     const flow = openFlow((command) => hosts.client(command), 'tcp', '10.88.0.3');

@@ -45,7 +45,7 @@ export class FakeNetworks implements NetworkApi {
     return [];
   }
 
-  async setClusterState(): Promise<void> {
+  async updateCluster(): Promise<void> {
     await Promise.resolve();
   }
 

@@ -3,7 +3,7 @@ import type { WireDenial } from '@skep/wire';
 
 import type { NetworkProvider } from '../../engine/api/network-provider.ts';
 import type { PoolSpec } from '../address/ipam-checks.ts';
-import type { ClusterNetworkState } from '../state/state.ts';
+import type { ClusterUpdate } from '../state/state.ts';
 
 /**
  * The networks of one host, as used by the worker (cluster state), the engine (`provider`) and the Docker API (`docker
@@ -17,11 +17,11 @@ export interface NetworkApi {
   readonly provider: NetworkProvider;
 
   /**
-   * Replaces the cluster state. Resolves once the kernel and DNS reflect it, so an endpoint that has stopped serving
+   * Changes the cluster state. Resolves once the kernel and DNS reflect it, so an endpoint that has stopped serving
    * gets no new connections. Rejects if the kernel rejected a part. The rest is still applied, and the failed part is
    * retried.
    */
-  setClusterState(state: ClusterNetworkState): Promise<void>;
+  updateCluster(update: ClusterUpdate): Promise<void>;
 
   /**
    * Removes overlay networks, the routing mesh and cluster DNS names after the node has left. Local networks remain.

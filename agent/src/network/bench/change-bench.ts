@@ -9,7 +9,7 @@ import type { WireEndpoint } from '@skep/wire';
 import { pino } from 'pino';
 
 import { NetworkManager } from '../network-manager.ts';
-import type { ClusterNetworkState } from '../state/state.ts';
+import { completeUpdate, type ClusterNetworkState } from '../state/state.ts';
 
 /**
  * Measures the cost of a large network: the time to apply its first rules, and the wall and CPU time of one change. Run
@@ -98,7 +98,7 @@ const manager = await NetworkManager.open({
 });
 try {
   await manager.provider.adopt([]);
-  await manager.setClusterState({ ...empty, services: [] });
+  await manager.updateCluster(completeUpdate({ ...empty, services: [] }));
   const containerId = newHexId(randomBytes);
   await manager.provider.prepare({
     containerId,
@@ -114,12 +114,17 @@ try {
     sysctls: {},
   });
   const endpoints = numbers(services * TASKS).map((index) => taskAt(index, index));
-  const applyState = (): Promise<void> => manager.setClusterState({ ...empty, endpoints: [...endpoints] });
-  const first = await measured(applyState);
+  const complete = completeUpdate({ ...empty, endpoints });
+  const first = await measured(() => manager.updateCluster(complete));
   const each: { readonly ms: number; readonly cpuMs: number }[] = [];
   for (const index of numbers(changes)) {
-    endpoints[index] = taskAt(index, services * TASKS + index);
-    each.push(await measured(applyState));
+    const next = taskAt(index, services * TASKS + index);
+    const replaced = new Map([
+      [taskAt(index, index).id, undefined],
+      [next.id, next],
+    ]);
+    const update = { ...complete, isComplete: false, services: new Map(), endpoints: replaced };
+    each.push(await measured(() => manager.updateCluster(update)));
   }
   const total = each.reduce((sum, one) => sum + one.cpuMs, 0);
   const change = { ms: median(each.map(({ ms }) => ms)), cpuMs: total / changes };

@@ -3,10 +3,10 @@ import { networkInterfaces } from 'node:os';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Logger } from 'pino';
 
-import type { ClusterNetworkState } from '../state/state.ts';
+import type { Ledger } from '../state/ledger.ts';
 import type { Flow } from './conntrack-message.ts';
 import { deleteFlows } from './delete-flows.ts';
-import { flowTargets, isStale, staleBetween, type FlowTargets } from './stale-flows.ts';
+import { isStale, staleBetween, type FlowTarget } from './stale-flows.ts';
 import { changedPorts, isMisrouted, type UdpPorts } from './udp-ports.ts';
 
 const CLOSE_WAIT_PATH = '/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_close_wait';
@@ -29,56 +29,32 @@ function raiseHalfCloseTimeout(logger: Logger): void {
 /** Deletes conntrack entries that lead to a task that has left, or that disagree with a published UDP port. */
 export class ConntrackCleaner {
   readonly #logger: Logger;
-  /** As of the last state that was applied to the kernel. */
-  #targets: FlowTargets = new Map();
   /** As of the last check. Undefined makes the next pass check all ports. */
   #udpPorts: UdpPorts | undefined;
-  /** A state whose rules the kernel has rejected so far. */
-  #postponed: ClusterNetworkState | undefined;
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
-  /** Sets the state that the kernel holds at startup, or after the node has left its cluster. */
-  begin(state: ClusterNetworkState | undefined): void {
-    this.#targets = state === undefined ? new Map() : flowTargets(state);
-    this.#postponed = undefined;
-  }
-
   /**
-   * Deletes the stale entries once the rules of `state` are applied. Before that, the next packet would recreate them.
-   * Rejects when `applied` does; the deletion then waits for {@link applied}.
+   * Call it when the kernel has accepted the rules. Before that, the next packet would recreate a deleted entry.
+   * `isNewTable`: the rules were missing or unknown before, so flows on any port may have bypassed them.
    */
-  async cleanAfter(state: ClusterNetworkState, applied: Promise<void>): Promise<void> {
-    this.#postponed = undefined;
-    try {
-      await applied;
-    } catch (error) {
-      this.#postponed = state;
-      throw error;
-    }
-    await this.#deleteStale(state);
-  }
-
-  /**
-   * Call it when the kernel has accepted the rules. Performs a postponed deletion, and deletes the entries of changed UDP
-   * ports. `isNewTable`: the rules were missing or unknown before, so flows on any port may have bypassed them.
-   */
-  async applied(ports: UdpPorts, isNewTable: boolean): Promise<void> {
-    const state = this.#postponed;
-    this.#postponed = undefined;
+  async applied(
+    { flows, udpPorts }: { readonly flows: Ledger<FlowTarget>; readonly udpPorts: UdpPorts },
+    isNewTable: boolean,
+  ): Promise<void> {
     if (isNewTable) {
       raiseHalfCloseTimeout(this.#logger);
     }
-    await Promise.all([
-      state === undefined ? undefined : this.#deleteStale(state),
-      this.#deleteMisrouted(ports, isNewTable),
-    ]);
+    await Promise.all([this.#deleteStale(flows), this.#deleteMisrouted(udpPorts, isNewTable)]);
   }
 
   async #deleteMisrouted(ports: UdpPorts, isNewTable: boolean): Promise<void> {
     const before = isNewTable ? undefined : this.#udpPorts;
+    if (before === ports) {
+      return;
+    }
     this.#udpPorts = ports;
     const changed = before === undefined ? undefined : new Set(changedPorts(before, ports));
     if (changed?.size === 0) {
@@ -94,10 +70,8 @@ export class ConntrackCleaner {
     }
   }
 
-  async #deleteStale(state: ClusterNetworkState): Promise<void> {
-    const targets = flowTargets(state);
-    const stale = staleBetween(this.#targets, targets);
-    this.#targets = targets;
+  async #deleteStale(flows: Ledger<FlowTarget>): Promise<void> {
+    const stale = staleBetween(flows.takeChanges(), flows.values);
     if (stale.left.size + stale.gone.size > 0) {
       await this.#delete((flow) => isStale(flow, stale));
     }

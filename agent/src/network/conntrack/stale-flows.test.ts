@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
 
-import { SAMPLE_CLUSTER } from '../testing/sample-cluster.ts';
+import { planNetworks } from '../testing/plan-networks.ts';
+import { SAMPLE_CLUSTER, SAMPLE_INPUT } from '../testing/sample-cluster.ts';
 import { decodeFlows, type Flow } from './conntrack-message.ts';
-import { flowTargets, isStale, staleBetween } from './stale-flows.ts';
+import { isStale, staleBetween } from './stale-flows.ts';
 
 const { endpoints } = SAMPLE_CLUSTER;
-const state = (change: Partial<typeof SAMPLE_CLUSTER>) => flowTargets({ ...SAMPLE_CLUSTER, ...change });
+const state = (change: Partial<typeof SAMPLE_CLUSTER>) =>
+  planNetworks({ ...SAMPLE_INPUT, cluster: { ...SAMPLE_CLUSTER, ...change } }).flows.values;
 const before = state({});
 
 /** A client's flow to task 10.0.1.12, either through the VIP or directly. */

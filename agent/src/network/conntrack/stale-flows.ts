@@ -1,11 +1,10 @@
-import { dualStacksOf } from '../state/ipv6-overlays.ts';
-import type { ClusterNetworkState } from '../state/state.ts';
+import type { Changes } from '../state/ledger.ts';
 import type { Flow } from './conntrack-message.ts';
 
 const UDP = 17;
 
-/** Task addresses, and whether each receives new flows. */
-export type FlowTargets = ReadonlyMap<string, 'serving' | 'ending'>;
+/** Whether the address of a task receives new flows. */
+export type FlowTarget = 'serving' | 'ending';
 
 /** Addresses whose conntrack entries must be deleted. */
 export interface Stale {
@@ -15,27 +14,20 @@ export interface Stale {
   readonly gone: ReadonlySet<string>;
 }
 
-export function flowTargets({ self, peers, networks, endpoints }: ClusterNetworkState): FlowTargets {
-  const ready = new Set([self.nodeId, ...peers.filter(({ isReady }) => isReady).map(({ nodeId }) => nodeId)]);
-  const targets = new Map<string, 'serving' | 'ending'>();
-  const mappings = dualStacksOf(networks);
-  for (const { address, networkId, nodeId, isServing } of endpoints) {
-    if (isServing || ready.has(nodeId)) {
-      const ipv6 = mappings.get(networkId)?.toIpv6(address);
-      for (const one of ipv6 === undefined ? [address] : [address, ipv6]) {
-        targets.set(one, isServing && ready.has(nodeId) ? 'serving' : 'ending');
-      }
-    }
+/** Returns undefined for a task that counts as gone. */
+export function flowTargetOf(isServing: boolean, isNodeReady: boolean): FlowTarget | undefined {
+  if (isServing && isNodeReady) {
+    return 'serving';
   }
-  return targets;
+  return isServing || isNodeReady ? 'ending' : undefined;
 }
 
-export function staleBetween(before: FlowTargets, after: FlowTargets): Stale {
+export function staleBetween(before: Changes<FlowTarget>, after: ReadonlyMap<string, FlowTarget>): Stale {
   const left = new Set<string>();
   const gone = new Set<string>();
   for (const [address, state] of before) {
     const current = after.get(address);
-    if (current === undefined) {
+    if (state !== undefined && current === undefined) {
       gone.add(address);
     } else if (state === 'serving' && current === 'ending') {
       left.add(address);

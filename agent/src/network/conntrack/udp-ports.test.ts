@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { planNetworks } from '../plan/plan.ts';
-import type { PlanInput } from '../state/plan-input.ts';
+import { planNetworks, type CompleteInput } from '../testing/plan-networks.ts';
 import { SAMPLE_CLUSTER, SAMPLE_INPUT } from '../testing/sample-cluster.ts';
 import type { Flow } from './conntrack-message.ts';
 import { changedPorts, isMisrouted, type UdpPorts } from './udp-ports.ts';
@@ -11,7 +10,7 @@ const CLIENT = '10.88.0.200';
 const MESH_PORT = { protocol: 'udp', targetPort: 514, publishedPort: 1514, publishMode: 'ingress' } as const;
 const services = SAMPLE_CLUSTER.services.map((service) => ({ ...service, ingressPorts: [MESH_PORT] }));
 
-const portsOf = (change: Partial<PlanInput> = {}): UdpPorts =>
+const portsOf = (change: Partial<CompleteInput> = {}): UdpPorts =>
   planNetworks({ ...SAMPLE_INPUT, cluster: { ...SAMPLE_CLUSTER, services }, ...change }).udpPorts;
 
 const inbound = (

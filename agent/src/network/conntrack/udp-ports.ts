@@ -4,7 +4,6 @@
  */
 import { containsIp, isDeepEqual, parseIp, parsePrefix } from '@skep/kernel';
 
-import { ServingEndpoints } from '../nft/serving-endpoints.ts';
 import type { ActiveOverlay } from '../state/active-overlays.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 import { poolsOf } from '../state/state.ts';
@@ -12,7 +11,7 @@ import type { Flow } from './conntrack-message.ts';
 
 const UDP = 17;
 
-interface UdpBinding {
+export interface UdpBinding {
   /** `0.0.0.0` and `::` match every address of their family. */
   readonly hostAddress: string;
   /** The target port of each address. */
@@ -27,7 +26,11 @@ export interface UdpPorts {
 }
 
 /** Lists the UDP ports of containers, of tasks in host mode and of the routing mesh. */
-export function planUdpPorts(input: PlanInput, overlays: readonly ActiveOverlay[]): UdpPorts {
+export function planUdpPorts(
+  input: PlanInput,
+  overlays: readonly ActiveOverlay[],
+  mesh: ReadonlyMap<string, UdpBinding>,
+): UdpPorts {
   const bindings = new Map<number, UdpBinding[]>();
   const add = (port: number, binding: UdpBinding): void => {
     bindings.set(port, [...(bindings.get(port) ?? []), binding]);
@@ -38,31 +41,12 @@ export function planUdpPorts(input: PlanInput, overlays: readonly ActiveOverlay[
       add(port.hostPort, { hostAddress, targets: { [address]: containerPort } });
     }
   }
-  for (const [port, binding] of meshBindings(input, overlays)) {
-    add(port, binding);
-  }
+  mesh.forEach((binding, port) => add(Number(port), binding));
   const pools = [
     ...input.localNetworks.flatMap((network) => poolsOf(network)),
     ...overlays.flatMap(({ subnets }) => subnets),
   ];
   return { bindings, subnets: pools.map(({ subnet }) => subnet) };
-}
-
-function meshBindings(input: PlanInput, overlays: readonly ActiveOverlay[]): [number, UdpBinding][] {
-  const ingress = overlays.find(({ network }) => network.isIngress);
-  const ports = (input.cluster?.services ?? []).flatMap(({ id, ingressPorts }) =>
-    ingressPorts.filter(({ protocol }) => protocol === 'udp').map((port) => ({ ...port, serviceId: id })),
-  );
-  if (ingress === undefined || ports.length === 0) {
-    return [];
-  }
-  const serving = new ServingEndpoints(input, [ingress]);
-  return ports.flatMap((port): [number, UdpBinding][] => {
-    const { serviceId, publishedPort = 0 } = port;
-    const targets = serving.meshTargetsOf(ingress.network.id, serviceId, port, true);
-    const isOpen = targets.size > 0 && !input.host.heldPorts.has(`udp/${String(publishedPort)}`);
-    return isOpen ? [[publishedPort, { hostAddress: '0.0.0.0', targets: Object.fromEntries(targets) }]] : [];
-  });
 }
 
 /** Returns the ports that were published, unpublished or given other targets. */

@@ -6,7 +6,6 @@ import type { NetworkRequest } from '../../engine/api/network-provider.ts';
 import { assignNodeIndexes } from '../host/host-network.ts';
 import { findByReference } from '../host/network-views.ts';
 import { newLocalNetwork } from '../host/new-local-network.ts';
-import { failedLines } from '../kernel/apply.ts';
 import { DEFAULT_NAMING, NODE_INDEX_MAX } from '../state/naming.ts';
 import { SAMPLE_BRIDGE, SAMPLE_CLUSTER, sampleAttachment, sampleNetwork } from '../testing/sample-cluster.ts';
 import {
@@ -219,29 +218,4 @@ describe('local networks', () => {
     expect(() => findByReference(items, 'ab')).toThrow(/ambiguous/);
     expect(() => findByReference(items, '')).toThrow(/not found/);
   });
-});
-
-test('reports iproute2 failures by line and ignores objects that are already deleted', () => {
-  const batch = {
-    lines: ['route replace 10.0.0.1/32 dev x', 'link del dev y', 'address del 10.0.0.1/32 dev x'],
-    ops: [
-      {
-        type: 'add',
-        object: { kind: 'route', table: 1, destination: '10.0.0.1/32', type: 'unicast', device: 'x' },
-      },
-      { type: 'remove', object: { kind: 'link', type: 'veth', name: 'y', group: 0, isUp: true } },
-      { type: 'remove', object: { kind: 'address', device: 'x', address: '10.0.0.1/32' } },
-    ],
-  } as const;
-  const stderr =
-    'Cannot find device "x"\nCommand failed -:1\nCannot find device "y"\nCommand failed -:2\n' +
-    'RTNETLINK answers: Operation not permitted\nCommand failed -:3\n';
-  expect(failedLines(stderr, batch)).toEqual([
-    { command: 'route replace 10.0.0.1/32 dev x', reason: 'Cannot find device "x"', device: 'x' },
-    {
-      command: 'address del 10.0.0.1/32 dev x',
-      reason: 'RTNETLINK answers: Operation not permitted',
-      device: 'x',
-    },
-  ]);
 });

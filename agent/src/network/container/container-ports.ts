@@ -95,7 +95,7 @@ export class ContainerPorts {
   ): LocalPublication[] {
     const serviceId = labels[SERVICE_ID_LABEL];
     const key = `${protocol}/${String(range.first)}`;
-    if (serviceId !== undefined && hasMeshPort(this.#host.cluster, serviceId, key)) {
+    if (serviceId !== undefined && hasMeshPort(this.#host.directory, serviceId, key)) {
       this.#ports.preempt(key, range.hostAddresses);
     }
     const hostPort = this.#ports.reserve({

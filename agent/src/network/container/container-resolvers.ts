@@ -6,12 +6,7 @@ import type { HostNetwork } from '../host/host-network.ts';
 import { isLocalAddress } from '../kernel/local-address.ts';
 import { overlayPools } from '../state/ipv6-overlays.ts';
 import { projectOfContainer } from '../state/isolation.ts';
-import {
-  poolsOf,
-  type ClusterNetworkState,
-  type LocalAttachment,
-  type LocalContainer,
-} from '../state/state.ts';
+import { poolsOf, type ClusterTopology, type LocalAttachment, type LocalContainer } from '../state/state.ts';
 import { findNetwork, gatewayFor, isMacvlan, type JoinableNetwork } from './container-plan.ts';
 import type { GatewayNetworks } from './container-state.ts';
 
@@ -19,7 +14,7 @@ import type { GatewayNetworks } from './container-state.ts';
 export function isOnOverlay(
   server: string,
   attachments: readonly LocalAttachment[],
-  networks: ClusterNetworkState['networks'],
+  networks: ClusterTopology['networks'],
 ): boolean {
   const address = parseIp(server);
   const joined = new Set(attachments.map(({ networkId }) => networkId));

@@ -5,12 +5,7 @@ import type { NetworkRequest, PreparedNetwork } from '../../engine/api/network-p
 import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 import { GUARDED_GATEWAY_MAC, overlayGroup } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
-import type {
-  ClusterNetworkState,
-  LocalAttachment,
-  LocalContainer,
-  LocalPublication,
-} from '../state/state.ts';
+import type { ClusterTopology, LocalAttachment, LocalContainer, LocalPublication } from '../state/state.ts';
 import {
   findNetwork,
   gatewayFor,
@@ -55,7 +50,7 @@ export function localContainer(
 export function isSelfContained(
   { attachments, publications }: Pick<LocalContainer, 'attachments' | 'publications'>,
   bridges: ReadonlyMap<string, unknown>,
-  cluster?: Pick<ClusterNetworkState, 'isolation'>,
+  cluster?: Pick<ClusterTopology, 'isolation'>,
 ): boolean {
   return (
     cluster?.isolation === undefined &&

@@ -142,7 +142,7 @@ function lookUp(name: string, view: DnsView): FoundName | undefined {
       return { network, key, self: network.ownNames.get(address)?.includes(key) ? address : undefined };
     }
   }
-  const host = candidates.find((candidate) => candidate.network.hostnames.has(candidate.name));
+  const host = candidates.find((candidate) => candidate.network.hostnames.get(candidate.name) !== undefined);
   if (host !== undefined) {
     return { network: host.network, key: host.name, self: undefined };
   }
@@ -167,7 +167,7 @@ function inProject(project: string, name: string): string[] {
 /** A link alias exists even if its target does not. */
 function keyIn(network: NetworkNames, links: readonly Link[], name: string): string | undefined {
   const link = links.find(({ alias }) => alias.toLowerCase() === name);
-  return link?.target.toLowerCase() ?? (network.addresses.has(name) ? name : undefined);
+  return link?.target.toLowerCase() ?? (network.addresses.get(name) === undefined ? undefined : name);
 }
 
 function rotate(addresses: readonly string[], rotation: number): readonly string[] {

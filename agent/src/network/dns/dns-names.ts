@@ -12,30 +12,32 @@ import {
   type SlotNodes,
 } from './slot-names.ts';
 
-/** The names and addresses of all networks on this host. Built once per state change. */
+export type NameTable<V> = Pick<ReadonlyMap<string, V>, 'get'>;
+
+/** The names and addresses of all networks on this host. */
 export interface NameIndex {
-  readonly networks: ReadonlyMap<string, NetworkNames>;
+  readonly networks: NameTable<NetworkNames>;
   /** By the ID of a dual-stack overlay network. Its IPv6 records are derived from its IPv4 records. */
-  readonly dualStacks: ReadonlyMap<string, DualStack>;
+  readonly dualStacks: NameTable<DualStack>;
 }
 
 export interface NetworkNames {
   readonly id: string;
   readonly name: string;
   /** IPv4 addresses by lower-case name. An empty list means that the name exists but has no address. */
-  readonly addresses: ReadonlyMap<string, readonly string[]>;
+  readonly addresses: NameTable<readonly string[]>;
   /** The same for IPv6, only for containers that have an IPv6 address. */
-  readonly ipv6Addresses: ReadonlyMap<string, readonly string[]>;
+  readonly ipv6Addresses: NameTable<readonly string[]>;
   /** Host names of tasks. They apply only when no other name on any of the client's networks matches. */
-  readonly hostnames: ReadonlyMap<string, readonly string[]>;
+  readonly hostnames: NameTable<readonly string[]>;
   /** By the address of a starting task: the names that list the tasks of its service. It finds itself first in them. */
-  readonly ownNames: ReadonlyMap<string, readonly string[]>;
+  readonly ownNames: NameTable<readonly string[]>;
   /** By service name and alias. Slot names apply only when not even a host name matches. */
-  readonly slots: ReadonlyMap<string, ServiceSlots>;
+  readonly slots: NameTable<ServiceSlots>;
   /** PTR names by address. */
-  readonly reverse: ReadonlyMap<string, string>;
+  readonly reverse: NameTable<string>;
   /** By the address of a task with peer discovery: the slot names that its PTR record prefers, best first. */
-  readonly reverseSlots: ReadonlyMap<string, readonly string[]>;
+  readonly reverseSlots: NameTable<readonly string[]>;
 }
 
 export interface NameSources {
@@ -214,10 +216,9 @@ function namesOf({ name, aliases }: WireService, networkId: string): string[] {
 }
 
 function addServices(cluster: ClusterNetworkState, networks: ReadonlyMap<string, NamesBuilder>): void {
-  const endpoints = new Map<string, WireEndpoint[]>();
-  for (const endpoint of cluster.endpoints.filter(({ serviceId }) => serviceId !== '')) {
-    const key = `${endpoint.serviceId} ${endpoint.networkId}`;
-    endpoints.set(key, [...(endpoints.get(key) ?? []), endpoint]);
+  const tasks = cluster.endpoints.filter(({ serviceId }) => serviceId !== '');
+  const endpoints = Map.groupBy(tasks, ({ serviceId, networkId }) => `${serviceId} ${networkId}`);
+  for (const endpoint of tasks) {
     const network = networks.get(endpoint.networkId);
     if (network !== undefined) {
       network.addresses.set(endpoint.taskName.toLowerCase(), [endpoint.address]);

@@ -68,7 +68,7 @@ export function buildServiceSlots(
  * without a task has no address but exists, so that no upstream resolver supplies a negative answer that clients cache.
  */
 export function resolveSlotName(
-  slotsByService: ReadonlyMap<string, ServiceSlots>,
+  slotsByService: Pick<ReadonlyMap<string, ServiceSlots>, 'get'>,
   name: string,
   clientAddress: string,
 ): readonly string[] | undefined {

@@ -7,7 +7,7 @@ import type { Logger } from 'pino';
 
 import type { EncryptionStatus } from '../api/network-api.ts';
 import { StateFile } from '../state/state-file.ts';
-import type { ClusterNetworkState } from '../state/state.ts';
+import type { ClusterTopology } from '../state/state.ts';
 import { AnnouncedKeys, pruneAnnouncedKeys, recordSwitch, withAnnouncedKeys } from './announced-keys.ts';
 import { KeyRotator } from './key-rotator.ts';
 import { KeyPair, isRotationDue, newKeyPair } from './node-keys.ts';
@@ -125,7 +125,7 @@ export class NetworkEncryption {
    * Records the cluster state for the next {@link apply}. The key is on disk only while the node is in a cluster, so that
    * hosts from one disk image get different keys.
    */
-  setCluster(cluster: ClusterNetworkState | undefined): void {
+  setCluster(cluster: ClusterTopology | undefined): void {
     this.#self = cluster?.wireguardPeers?.find(({ nodeId }) => nodeId === cluster.self.nodeId);
     if (cluster === undefined) {
       this.#key = newKeyPair(Date.now(), 0);

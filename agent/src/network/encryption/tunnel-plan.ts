@@ -1,6 +1,7 @@
 import { WIREGUARD_OVERHEAD_BYTES, isEncryptedNetwork } from '@skep/model';
+import type { WirePeer } from '@skep/wire';
 
-import { usablePeers, type ActiveOverlay } from '../state/active-overlays.ts';
+import type { ActiveOverlay } from '../state/active-overlays.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 
 /** The desired WireGuard device, which carries the VXLAN packets of all encrypted networks. */
@@ -23,6 +24,14 @@ export interface TunnelPeer {
   readonly isExpected: boolean;
 }
 
+/** By node ID. */
+interface TunnelNodes {
+  readonly peers: ReadonlyMap<string, WirePeer>;
+  /** The nodes with a task, and with a serving task, on an encrypted network of this host. */
+  readonly hosting: ReadonlyMap<string, unknown>;
+  readonly serving: ReadonlyMap<string, unknown>;
+}
+
 /**
  * Plans the tunnel, or nothing if this host is on no encrypted network. Its peers are the nodes that share such a
  * network and have published a key. WireGuard drops packets for any other node.
@@ -30,19 +39,17 @@ export interface TunnelPeer {
 export function planTunnel(
   { cluster, host }: PlanInput,
   overlays: readonly ActiveOverlay[],
+  { peers, hosting, serving }: TunnelNodes,
 ): TunnelPlan | undefined {
   const networks = overlays.filter(({ network }) => isEncryptedNetwork(network.driverOpts));
   if (cluster === undefined || networks.length === 0) {
     return undefined;
   }
   const hasIngress = networks.some(({ network }) => network.isIngress);
-  const endpoints = networks.flatMap((overlay) => overlay.endpoints);
-  const hosting = new Set(endpoints.map(({ nodeId }) => nodeId));
-  const serving = new Set(endpoints.filter(({ isServing }) => isServing).map(({ nodeId }) => nodeId));
   const keys = new Map(cluster.wireguardPeers?.map((peer) => [peer.nodeId, peer]));
   const byAddress = new Map<string, TunnelPeer>();
   // A host that was installed again has two nodes with one address. The ready one comes last and wins.
-  for (const peer of usablePeers(cluster).sort((a, b) => Number(a.isReady) - Number(b.isReady))) {
+  for (const peer of [...peers.values()].sort((a, b) => Number(a.isReady) - Number(b.isReady))) {
     const key = keys.get(peer.nodeId);
     if (key !== undefined && (hasIngress || hosting.has(peer.nodeId))) {
       byAddress.set(peer.addr, {

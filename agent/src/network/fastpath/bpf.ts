@@ -6,7 +6,7 @@ import { SYS_BPF, bpfSyscall } from '@skep/io/libc/socket';
 import { SwarmError } from '@skep/kernel';
 
 const COMMAND = { createMap: 0, updateElement: 2, loadProgram: 5, createLink: 28 } as const;
-const MAP_TYPE = { array: 2, lruHash: 9, sockets: 15 } as const;
+const MAP_TYPE = { array: 2, perCpuArray: 6, lruHash: 9, sockets: 15 } as const;
 const PROGRAM = {
   classifier: { type: 3, attachType: 0 },
   socketLookup: { type: 30, attachType: 36 },

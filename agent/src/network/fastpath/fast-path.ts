@@ -8,7 +8,14 @@ import { closeFd, deviceIndexOf } from '../kernel/libc.ts';
 import { NetlinkSocket } from '../kernel/netlink-socket.ts';
 import type { KernelOp } from '../kernel/reconcile.ts';
 import { createMap, loadProgram, setInArray } from './bpf.ts';
-import { FLOWS_MAP, GENERATION_MAP, kernelFeatures, learnProgram, useProgram } from './programs.ts';
+import {
+  ARRIVAL_MAP,
+  FLOWS_MAP,
+  GENERATION_MAP,
+  kernelFeatures,
+  learnProgram,
+  useProgram,
+} from './programs.ts';
 import type { KernelFeatures } from './programs.ts';
 import { addClsactQdisc, setFilter } from './tc-messages.ts';
 import { attachTcx } from './tcx.ts';
@@ -36,6 +43,7 @@ export class FastPath {
   readonly #kernel: KernelFeatures;
   #loaded: { readonly programs: Programs | undefined } | undefined;
   #generation = 0;
+  #isInUse = false;
 
   /** @param kernelRelease as `uname -r` prints it. */
   constructor(logger: Logger, kernelRelease: string) {
@@ -48,6 +56,11 @@ export class FastPath {
     return this.#programs() !== undefined;
   }
 
+  /** Whether any device has needed the programs. */
+  get isInUse(): boolean {
+    return this.#isInUse && this.isSupported;
+  }
+
   /**
    * Attaches the programs that `ops` adds. Never rejects and need not be awaited: without a program, packets take the
    * slow path.
@@ -58,6 +71,7 @@ export class FastPath {
     if (programs === undefined) {
       return;
     }
+    this.#isInUse = true;
     try {
       writeFileSync(TCP_BE_LIBERAL, '1');
       const usesTcx = ({ leadsTo }: FastPathAttachment): boolean =>
@@ -119,7 +133,11 @@ export class FastPath {
       return descriptor;
     };
     try {
-      const maps = { flows: keep(createMap(FLOWS_MAP)), generation: keep(createMap(GENERATION_MAP)) };
+      const maps = {
+        flows: keep(createMap(FLOWS_MAP)),
+        generation: keep(createMap(GENERATION_MAP)),
+        arrival: keep(createMap(ARRIVAL_MAP)),
+      };
       const learn = (leadsTo: FastPathAttachment['leadsTo']): number =>
         keep(loadProgram('skep_learn', learnProgram(maps, this.#kernel, leadsTo)));
       return {

@@ -156,25 +156,17 @@ export class Firewalls {
     );
   }
 
-  #requirementsOf({ kernel, nft6, tunnel }: NetworkPlan): Requirements {
+  #requirementsOf({ bridges, vxlanPort, nft6, tunnel }: NetworkPlan): Requirements {
     const patterns = this.#patterns();
-    const objects = [...kernel.values()];
-    const links = objects.flatMap((object) => (object.kind === 'link' ? [object] : []));
     const isCovered = (name: string): boolean =>
       patterns.some((pattern) => name.startsWith(pattern.slice(0, -1)));
     // Bridges can have user-defined names.
-    const named = links
-      .filter(({ type, name }) => type === 'bridge' && !isCovered(name))
-      .map(({ name }) => name);
-    const plain = links
-      .filter((link) => link.type === 'vxlan')
-      .find((link) => link.underlayNetns === undefined);
-    const hasPeers = objects.some(({ kind }) => kind === 'fdb');
+    const named = bridges.filter((name) => !isCovered(name));
     return {
       devices: [...patterns, ...named.sort()],
       hasIpv6: nft6 !== undefined,
       udpPorts: [
-        ...(plain === undefined || !hasPeers ? [] : [plain.port]),
+        ...(vxlanPort === undefined ? [] : [vxlanPort]),
         ...((tunnel?.peers ?? []).length === 0 || this.#wireguardPort === 0 ? [] : [this.#wireguardPort]),
       ],
     };

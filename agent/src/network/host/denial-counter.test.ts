@@ -1,8 +1,13 @@
 import type { WirePolicy } from '@skep/wire';
 import { expect, test } from 'vitest';
 
+import { ServiceDirectory } from '../state/service-directory.ts';
+import { completeUpdate } from '../state/state.ts';
 import { SAMPLE_CLUSTER, sampleAttachment, sampleContainer } from '../testing/sample-cluster.ts';
 import { DenialCounter } from './denial-counter.ts';
+
+const directory = new ServiceDirectory();
+directory.apply(completeUpdate(SAMPLE_CLUSTER));
 
 const containers = new Map([
   ['c', sampleContainer('c', [sampleAttachment('c', 'front', '10.0.1.9')], { serviceId: 's' })],
@@ -28,7 +33,7 @@ function reporter() {
     };
     const { totals, recent } = counter.update(
       flows,
-      { containers, cluster: { ...SAMPLE_CLUSTER, isolation } },
+      { containers, directory, cluster: { ...SAMPLE_CLUSTER, isolation } },
       nowMs,
     );
     return [totals.get('c'), recent.map(({ count }) => count)];

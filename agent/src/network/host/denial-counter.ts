@@ -4,7 +4,8 @@ import type { Denials } from '../api/network-api.ts';
 import type { DeniedFlow } from '../nft/parse-denials.ts';
 import { dualStacksOf } from '../state/ipv6-overlays.ts';
 import { serviceNameOf } from '../state/isolation.ts';
-import type { ClusterNetworkState, LocalContainer } from '../state/state.ts';
+import type { ServiceDirectory } from '../state/service-directory.ts';
+import type { ClusterTopology, LocalContainer } from '../state/state.ts';
 
 /** A denial is reported until it has not recurred for this long, or the policy of its service changes. */
 const RECENT_MS = 5 * 60_000;
@@ -13,7 +14,8 @@ const PER_SERVICE_MAX = 20;
 
 interface Host {
   readonly containers: ReadonlyMap<string, LocalContainer>;
-  readonly cluster: ClusterNetworkState | undefined;
+  readonly cluster: ClusterTopology | undefined;
+  readonly directory: ServiceDirectory;
 }
 
 /** Turns the kernel's counters, which know only addresses and expire, into totals per task and recent denials per service. */
@@ -23,7 +25,8 @@ export class DenialCounter {
   readonly #totals = new Map<string, number>();
   readonly #recent = new Map<string, { readonly denial: WireDenial; readonly atMs: number }>();
 
-  update(flows: readonly DeniedFlow[], { containers, cluster }: Host, nowMs: number): Denials {
+  update(flows: readonly DeniedFlow[], host: Host, nowMs: number): Denials {
+    const { containers, cluster } = host;
     const byAddress = new Map(
       [...containers.values()].flatMap((container) =>
         container.attachments.flatMap(({ address, ipv6 }) =>
@@ -36,11 +39,11 @@ export class DenialCounter {
       .filter(([, { denial }]) => isOutdated(denial.serviceId))
       .forEach(([key]) => this.#recent.delete(key));
     const increases = this.#increasesOf(flows);
-    const names = namesByAddress(increases.length === 0 ? undefined : cluster);
+    const nameOf = increases.length === 0 ? undefined : nameFinder(host);
     for (const { rule, source, destination, port, packets: count } of increases) {
       const { containerId, serviceId } = byAddress.get(rule === 'allow-from' ? destination : source) ?? {};
       if (containerId !== undefined && serviceId !== undefined) {
-        const peer = rule === 'allow-from' ? (names.get(source) ?? source) : destination;
+        const peer = rule === 'allow-from' ? (nameOf?.(source) ?? source) : destination;
         this.#totals.set(containerId, (this.#totals.get(containerId) ?? 0) + count);
         if (!isOutdated(serviceId)) {
           this.#note({ serviceId, rule, peer: peer.slice(0, 256), port, count }, nowMs);
@@ -98,13 +101,12 @@ export class DenialCounter {
   }
 }
 
-function namesByAddress(cluster: ClusterNetworkState | undefined): ReadonlyMap<string, string> {
-  const mappings = dualStacksOf(cluster?.networks ?? []);
-  return new Map(
-    cluster?.endpoints.flatMap(({ networkId, address, serviceId, taskName }) =>
-      [address, mappings.get(networkId)?.toIpv6(address) ?? address].map(
-        (one) => [one, serviceId === '' ? taskName : serviceNameOf(taskName)] as const,
-      ),
-    ),
-  );
+/** Returns a function that finds the service or container with an address of either family. */
+function nameFinder({ cluster, directory }: Host): (address: string) => string | undefined {
+  const mappings = [...dualStacksOf(cluster?.networks ?? []).values()];
+  return (address) => {
+    const [ipv4 = address] = mappings.flatMap(({ toIpv4 }) => toIpv4(address) ?? []);
+    const endpoint = directory.endpointsBy.address.get(ipv4).at(-1);
+    return endpoint && (endpoint.serviceId === '' ? endpoint.taskName : serviceNameOf(endpoint.taskName));
+  };
 }

@@ -1,13 +1,14 @@
-import { defined } from '@skep/kernel';
+import { defined, isDeepEqual } from '@skep/kernel';
 import { isEncryptedNetwork } from '@skep/model';
 
-import { buildNameIndex } from '../dns/dns-names.ts';
 import type { NameIndex } from '../dns/dns-names.ts';
+import { lazyNameIndex } from '../dns/lazy-names.ts';
 import { overlayIpv6Problem } from '../plan/plan.ts';
 import { NODE_INDEX_MAX } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
 import type { HostFacts, PlanInput } from '../state/plan-input.ts';
-import type { ClusterNetworkState, LocalContainer, LocalNetwork } from '../state/state.ts';
+import { ServiceDirectory } from '../state/service-directory.ts';
+import type { ClusterTopology, ClusterUpdate, LocalContainer, LocalNetwork } from '../state/state.ts';
 import { bridgeConflicts, nodeAddresses, subnetConflicts } from './subnet-conflicts.ts';
 
 export interface HostNetworkOptions {
@@ -32,20 +33,43 @@ export interface ObservedHost extends Pick<
 
 /** The desired network state of this host: local networks, containers and the cluster state. Does no I/O. */
 export class HostNetwork {
-  readonly localNetworks = new Map<string, LocalNetwork>();
-  readonly containers = new Map<string, LocalContainer>();
-  earlierContainers: ReadonlySet<string> = new Set();
-  observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasFastPath: false, hasNumberedMaps: false };
+  readonly directory = new ServiceDirectory();
+  readonly #localNetworks = new Map<string, LocalNetwork>();
+  readonly #containers = new Map<string, LocalContainer>();
+  #earlierContainers: ReadonlySet<string> = new Set();
+  #observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasFastPath: false, hasNumberedMaps: false };
   readonly #options: HostNetworkOptions;
-  #cluster: ClusterNetworkState | undefined;
+  #cluster: ClusterTopology | undefined;
   #nodeIndexes: ReadonlyMap<string, number> = new Map();
+  /** These are derived on first use. */
   #names: NameIndex | undefined;
+  #conflicts: ReadonlyMap<string, string> | undefined;
+  #input: PlanInput | undefined;
 
   constructor(options: HostNetworkOptions) {
     this.#options = options;
   }
 
-  get cluster(): ClusterNetworkState | undefined {
+  get localNetworks(): ReadonlyMap<string, LocalNetwork> {
+    return this.#localNetworks;
+  }
+
+  get containers(): ReadonlyMap<string, LocalContainer> {
+    return this.#containers;
+  }
+
+  get observed(): ObservedHost {
+    return this.#observed;
+  }
+
+  set observed(observed: ObservedHost) {
+    if (!isDeepEqual(observed, this.#observed)) {
+      this.#observed = observed;
+      this.#conflicts = this.#input = undefined;
+    }
+  }
+
+  get cluster(): ClusterTopology | undefined {
     return this.#cluster;
   }
 
@@ -53,53 +77,69 @@ export class HostNetwork {
     return this.#nodeIndexes;
   }
 
-  setCluster(cluster: ClusterNetworkState | undefined): void {
-    this.#cluster = cluster;
-    if (cluster !== undefined) {
-      this.#nodeIndexes = assignNodeIndexes(
-        this.#nodeIndexes,
-        cluster.peers.map((peer) => peer.nodeId),
-      );
-      this.#markServing(cluster);
+  /** Undefined leaves the cluster. */
+  updateCluster(update: ClusterUpdate | undefined): void {
+    const { publishing } = this.directory;
+    const cluster = update?.topology;
+    this.directory.apply(update ?? { isComplete: true, services: new Map(), endpoints: new Map() });
+    if (cluster !== this.#cluster) {
+      const nodeIds = cluster?.peers.map(({ nodeId }) => nodeId);
+      this.#nodeIndexes =
+        nodeIds === undefined ? this.#nodeIndexes : assignNodeIndexes(this.#nodeIndexes, nodeIds);
+      this.#cluster = cluster;
+      this.#conflicts = this.#input = undefined;
     }
+    if (publishing !== this.directory.publishing) {
+      this.#input = undefined;
+    }
+    this.#markServing();
     this.#names = undefined;
   }
 
   /** A task that has served once does not count as starting when it stops. */
-  #markServing({ self, endpoints }: ClusterNetworkState): void {
-    const local = endpoints.filter(
-      ({ nodeId, isServing, role }) => (isServing || role !== undefined) && nodeId === self.nodeId,
+  #markServing(): void {
+    const starting = [...this.#containers.values()].filter(({ isStarting }) => isStarting);
+    if (starting.length === 0) {
+      return;
+    }
+    const local = this.directory.endpointsBy.node.get(this.#cluster?.self.nodeId ?? '');
+    const serving = new Set(
+      local.filter(({ isServing, role }) => isServing || role !== undefined).map(({ taskId }) => taskId),
     );
-    const serving = new Set(local.map(({ taskId }) => taskId));
-    for (const container of this.containers.values()) {
-      if (container.isStarting === true && serving.has(container.taskId ?? '')) {
-        this.containers.set(container.containerId, { ...container, isStarting: false });
-      }
+    for (const container of starting.filter(({ taskId = '' }) => serving.has(taskId))) {
+      this.putContainer({ ...container, isStarting: false });
     }
   }
 
   restoreNodeIndexes(indexes: Readonly<Record<string, number>>): void {
     this.#nodeIndexes = new Map(Object.entries(indexes));
+    this.#input = undefined;
+  }
+
+  /** See `HostFacts.earlierContainers`. */
+  setEarlierContainers(containerIds: ReadonlySet<string>): void {
+    this.#earlierContainers = containerIds;
+    this.#input = undefined;
   }
 
   putContainer(container: LocalContainer): void {
-    this.containers.set(container.containerId, container);
-    this.#names = undefined;
+    this.#containers.set(container.containerId, container);
+    this.#names = this.#input = undefined;
   }
 
   removeContainer(containerId: string): void {
-    this.containers.delete(containerId);
-    this.#names = undefined;
+    this.#containers.delete(containerId);
+    this.#names = this.#input = undefined;
   }
 
   putLocalNetwork(network: LocalNetwork): void {
-    this.localNetworks.set(network.id, network);
-    this.#names = undefined;
+    this.#localNetworks.set(network.id, network);
+    this.#names = this.#conflicts = this.#input = undefined;
   }
 
   removeLocalNetwork(networkId: string): void {
-    this.localNetworks.delete(networkId);
-    this.#names = undefined;
+    this.#localNetworks.delete(networkId);
+    this.#names = this.#conflicts = this.#input = undefined;
   }
 
   /** Returns the local networks, without their IPv6 settings if the host has no IPv6. */
@@ -110,15 +150,14 @@ export class HostNetwork {
     });
   }
 
-  /** Returns the DNS name index, which is rebuilt lazily after each change. */
+  /** Returns the DNS name index, which is valid until the next change. */
   names(): NameIndex {
-    this.#names ??= buildNameIndex(
-      defined({
-        localNetworks: [...this.localNetworks.values()],
-        containers: [...this.containers.values()],
-        cluster: this.#cluster,
-      }),
-    );
+    this.#names ??= lazyNameIndex({
+      localNetworks: [...this.localNetworks.values()],
+      containers: [...this.containers.values()],
+      cluster: this.#cluster,
+      directory: this.directory,
+    });
     return this.#names;
   }
 
@@ -126,9 +165,11 @@ export class HostNetwork {
    * Returns the reason, by ID, for each overlay network that is skipped because its subnet conflicts with this host.
    */
   conflictingNetworks(): ReadonlyMap<string, string> {
-    return this.#cluster === undefined
-      ? new Map()
-      : subnetConflicts(this.#cluster, this.observed, [...this.localNetworks.values()]);
+    this.#conflicts ??=
+      this.#cluster === undefined
+        ? new Map()
+        : subnetConflicts(this.#cluster, this.observed, [...this.localNetworks.values()]);
+    return this.#conflicts;
   }
 
   subnetProblems(): string[] {
@@ -167,7 +208,7 @@ export class HostNetwork {
   /** Mesh ports of all services, as `tcp/8080`. */
   meshPorts(): Set<string> {
     return new Set(
-      (this.#cluster?.services ?? []).flatMap((service) =>
+      this.directory.publishing.flatMap((service) =>
         service.ingressPorts
           .filter((port) => port.publishMode === 'ingress' && (port.publishedPort ?? 0) > 0)
           .map((port) => `${port.protocol}/${String(port.publishedPort)}`),
@@ -175,11 +216,18 @@ export class HostNetwork {
     );
   }
 
+  /** Returns the same object until anything changes but endpoints and the services without published ports. */
   planInput(): PlanInput {
+    this.#input ??= this.#newInput();
+    return this.#input;
+  }
+
+  #newInput(): PlanInput {
     const cluster = this.#cluster;
     const conflicting = this.conflictingNetworks();
     return defined({
       naming: this.#options.naming,
+      directory: this.directory,
       host: defined({
         underlayMtu: this.observed.underlayMtu,
         isBehindNat: this.observed.isBehindNat,
@@ -189,7 +237,7 @@ export class HostNetwork {
         ipv6: this.observed.ipv6,
         resolvers: [...(this.#options.nameservers ?? []), ...(this.observed.resolvers ?? [])],
         nodeIndexes: this.#nodeIndexes,
-        earlierContainers: this.earlierContainers,
+        earlierContainers: this.#earlierContainers,
         heldPorts: new Set<string>(),
       }),
       localNetworks: [...this.localNetworks.values()],

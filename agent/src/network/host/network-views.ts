@@ -5,7 +5,7 @@ import type { WireNetwork } from '@skep/wire';
 import type { PoolSpec } from '../address/ipam-checks.ts';
 import type { AttachedContainer, NetworkDetails, ServiceView } from '../api/network-api.ts';
 import { overlayPools } from '../state/ipv6-overlays.ts';
-import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from '../state/state.ts';
+import { poolsOf, type LocalNetwork, type PredefinedIds } from '../state/state.ts';
 import type { HostNetwork } from './host-network.ts';
 
 /** Returns the networks of the host as Docker lists them, sorted by name. */
@@ -152,14 +152,14 @@ function poolViews(network: LocalNetwork): PoolSpec[] {
 }
 
 /** Lists the services with serving tasks on a cluster network. Standalone containers appear under the empty name. */
-export function serviceViews(cluster: ClusterNetworkState, networkId: string): ServiceView[] {
+export function serviceViews({ cluster, directory }: HostNetwork, networkId: string): ServiceView[] {
+  if (cluster === undefined) {
+    return [];
+  }
   const hosts = new Map(cluster.peers.map(({ nodeId, addr }) => [nodeId, addr]));
   hosts.set(cluster.self.nodeId, cluster.self.dataPathAddr);
-  const services = new Map(cluster.services.map((service) => [service.id, service]));
-  const serving = cluster.endpoints.filter(
-    (endpoint) => endpoint.networkId === networkId && endpoint.isServing,
-  );
-  return [...Map.groupBy(serving, ({ serviceId }) => services.get(serviceId))].map(
+  const serving = directory.endpointsBy.network.get(networkId).filter(({ isServing }) => isServing);
+  return [...Map.groupBy(serving, ({ serviceId }) => directory.services.get(serviceId))].map(
     ([service, endpoints]) => ({
       name: service?.name ?? '',
       virtualIp: service?.virtualIps.find((vip) => vip.networkId === networkId)?.address,

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { DEFAULT_NAMING } from '../state/naming.ts';
+import { completeUpdate } from '../state/state.ts';
 import { SAMPLE_CLUSTER, sampleNetwork } from '../testing/sample-cluster.ts';
 import { HostNetwork } from './host-network.ts';
 import { newLocalNetwork } from './new-local-network.ts';
@@ -42,7 +43,7 @@ test('reports a network whose subnet contains an address that the host needs', (
 test('leaves conflicting networks out of the plan', () => {
   const host = new HostNetwork({ naming: DEFAULT_NAMING });
   host.observed = HOST;
-  host.setCluster(cluster);
+  host.updateCluster(completeUpdate(cluster));
   expect(host.planInput().cluster?.networks).toEqual(SAMPLE_CLUSTER.networks);
 });
 
@@ -69,7 +70,7 @@ test.each([
       ipv6Obstacle: undefined,
     }),
   );
-  host.setCluster({ ...cluster, networks: [sampleNetwork('app', 1, '10.70.1.0/24')] });
+  host.updateCluster(completeUpdate({ ...cluster, networks: [sampleNetwork('app', 1, '10.70.1.0/24')] }));
   expect(host.subnetProblems()).toEqual(problems.map((text): unknown => expect.stringContaining(text)));
   expect(host.joinProblem('app') === undefined).toBe(isJoined);
 });

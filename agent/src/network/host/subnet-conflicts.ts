@@ -12,7 +12,7 @@ import {
 import type { WireNetwork } from '@skep/wire';
 
 import { overlayPools } from '../state/ipv6-overlays.ts';
-import type { ClusterNetworkState, LocalNetwork } from '../state/state.ts';
+import type { ClusterTopology, LocalNetwork } from '../state/state.ts';
 
 /**
  * Returns an error message, by network ID, for each overlay network whose subnet contains an address that the host
@@ -20,7 +20,7 @@ import type { ClusterNetworkState, LocalNetwork } from '../state/state.ts';
  * A subnet inside or around that of a bridge network is also a conflict, because nftables would reject the entire table.
  */
 export function subnetConflicts(
-  cluster: ClusterNetworkState,
+  cluster: ClusterTopology,
   host: { readonly gateways?: readonly string[]; readonly resolvers?: readonly string[] },
   localNetworks: readonly LocalNetwork[] = [],
 ): ReadonlyMap<string, string> {
@@ -46,7 +46,7 @@ export function subnetConflicts(
 
 /** Returns a message for each bridge network that hides a node, or that has the subnet of an overlay network. */
 export function bridgeConflicts(
-  cluster: ClusterNetworkState | undefined,
+  cluster: ClusterTopology | undefined,
   hostNetworks: readonly string[],
   localNetworks: readonly LocalNetwork[],
 ): string[] {
@@ -68,7 +68,7 @@ export function bridgeConflicts(
   return [...hiding, ...equal];
 }
 
-export function nodeAddresses(cluster: ClusterNetworkState | undefined): string[] {
+export function nodeAddresses(cluster: ClusterTopology | undefined): string[] {
   return [...(cluster?.peers ?? []).map(({ addr }) => addr), ...(cluster?.managers ?? [])];
 }
 

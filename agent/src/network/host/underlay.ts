@@ -2,7 +2,7 @@ import { isPublicAddress } from '@skep/model/node-addresses';
 
 import { parseDefaultRouteMtu, parseUnderlayMtu, type IpListings } from '../kernel/parse-ip.ts';
 import type { HostFacts } from '../state/plan-input.ts';
-import type { ClusterNetworkState } from '../state/state.ts';
+import type { ClusterTopology } from '../state/state.ts';
 
 /** Jumbo frames end at a cloud's internet gateway. */
 const INTERNET_MTU = 1500;
@@ -23,7 +23,7 @@ export class Underlay {
   }
 
   observe(
-    { self, peers }: Pick<ClusterNetworkState, 'self' | 'peers'>,
+    { self, peers }: Pick<ClusterTopology, 'self' | 'peers'>,
     listings: Pick<IpListings, 'addresses' | 'routes'>,
   ): UnderlayFacts {
     const address = self.dataPathAddr;

@@ -1,5 +1,7 @@
+import { constants } from 'node:os';
+
 import { ERRNO, callInBackground, errnoName, lastErrno } from '@skep/io/libc/errno';
-import { close } from '@skep/io/libc/file';
+import { close, fcntl } from '@skep/io/libc/file';
 import { mount, setns, umount2, unshare } from '@skep/io/libc/mount';
 import { bind, ioctl, listen, recv, send, setsockopt, socket } from '@skep/io/libc/socket';
 import { SwarmError, type IpAddress } from '@skep/kernel';
@@ -12,13 +14,21 @@ const IPV6_V6ONLY = 26;
 const AF_NETLINK = 16;
 const AF_PACKET = 17;
 const NETLINK_ROUTE = 0;
+const NETLINK_SOCK_DIAG = 4;
 const NETLINK_NETFILTER = 12;
 const SOCK_RAW_CLOEXEC = 0x80003;
+const F_SETFL = 4;
+const F_SETOWN = 8;
+const F_SETSIG = 10;
+const O_ASYNC = 0x2000;
 const MSG_DONTWAIT = 0x40;
 const SOCK_NONBLOCK_CLOEXEC = 0x80800;
 const SOCKET_TYPE = { tcp: 1, udp: 2, sctp: 1 } as const;
 const IP_PROTOCOL = { tcp: 6, udp: 17, sctp: 132 } as const;
 const SOL_SOCKET = 1;
+const SOL_NETLINK = 270;
+const NETLINK_CAP_ACK = 10;
+const NETLINK_EXT_ACK = 11;
 const SO_REUSEADDR = 2;
 const SO_RCVBUFFORCE = 33;
 /** Receive buffer limit. Only queued messages use memory. */
@@ -92,6 +102,17 @@ export function openRouteSocket(): number {
   return check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_ROUTE));
 }
 
+/** Opens a sock_diag socket in the calling thread's namespace. */
+export function openDiagSocket(): number {
+  return check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_SOCK_DIAG));
+}
+
+/** Makes the errors of a netlink socket carry the kernel's explanation instead of a copy of the request. */
+export function requestErrorMessages(fd: number): void {
+  const on = Buffer.from(Int32Array.of(1).buffer);
+  [NETLINK_CAP_ACK, NETLINK_EXT_ACK].forEach((option) => setsockopt(fd, SOL_NETLINK, option, on, on.length));
+}
+
 /** Opens an unconnected TCP socket in the calling thread's namespace. */
 export function openTcpSocket(isIpv6: boolean): number {
   return check('socket', socket(isIpv6 ? AF_INET6 : AF_INET, SOCKET_TYPE.tcp | SOCK_NONBLOCK_CLOEXEC, 0));
@@ -112,6 +133,15 @@ export function openMonitorSocket(family: 'routes' | 'filters', groups: number):
   name.writeUInt16LE(AF_NETLINK, 0);
   name.writeUInt32LE(groups, 8);
   return openReceiver(AF_NETLINK, protocol, name);
+}
+
+/** Turns on or off the SIGURG that this process gets when a socket receives data. Unlike SIGIO, it is ignored by default. */
+export function signalOnData(fd: number, isOn: boolean): void {
+  if (isOn) {
+    check('fcntl', fcntl(fd, F_SETOWN, process.pid));
+    check('fcntl', fcntl(fd, F_SETSIG, constants.signals.SIGURG));
+  }
+  check('fcntl', fcntl(fd, F_SETFL, isOn ? O_ASYNC : 0));
 }
 
 /** Opens a packet socket for one EtherType on one device. */

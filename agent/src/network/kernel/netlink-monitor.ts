@@ -1,4 +1,4 @@
-import { closeFd, openMonitorSocket, receiveNotification } from './libc.ts';
+import { closeFd, openMonitorSocket, receiveNotification, signalOnData } from './libc.ts';
 import { FILTER_GROUPS, ROUTE_GROUPS, decodeRemovals, decodeNftEvents } from './notifications.ts';
 import type { NftEvent } from './notifications.ts';
 
@@ -14,15 +14,23 @@ export interface NetlinkEvents {
 }
 
 /**
- * Subscribes to netlink notifications in the current namespace. The kernel queues them until they are polled: Node
- * cannot wait on a netlink socket, and a thread or child process for it would cost more than polling.
+ * Subscribes to netlink notifications in the current namespace. The kernel queues them until they are read. Node cannot
+ * wait on a netlink socket, so a signal announces the first one after each read.
  */
 export class NetlinkMonitor {
   readonly #routes: number;
   readonly #filters: number;
   readonly #buffer = Buffer.alloc(DATAGRAM_BYTES);
 
-  constructor() {
+  readonly #onSignal: () => void;
+
+  /** `onEvents` is called once after each {@link read}, when there may be more. */
+  constructor(onEvents: () => void) {
+    this.#onSignal = () => {
+      // A host may change thousands of routes a second.
+      this.#setSignals(false);
+      onEvents();
+    };
     this.#routes = openMonitorSocket('routes', ROUTE_GROUPS);
     try {
       this.#filters = openMonitorSocket('filters', FILTER_GROUPS);
@@ -30,9 +38,11 @@ export class NetlinkMonitor {
       closeFd(this.#routes);
       throw error;
     }
+    process.on('SIGURG', this.#onSignal);
   }
 
   read(): NetlinkEvents {
+    this.#setSignals(true);
     const removed = this.#drain(this.#routes, decodeRemovals);
     const tables = this.#drain(this.#filters, decodeNftEvents);
     return {
@@ -43,8 +53,13 @@ export class NetlinkMonitor {
   }
 
   close(): void {
+    process.off('SIGURG', this.#onSignal);
     closeFd(this.#routes);
     closeFd(this.#filters);
+  }
+
+  #setSignals(isOn: boolean): void {
+    [this.#routes, this.#filters].forEach((fd) => signalOnData(fd, isOn));
   }
 
   #drain<T>(fd: number, decode: (datagram: Buffer) => T[]): { items: T[]; isIncomplete: boolean } {

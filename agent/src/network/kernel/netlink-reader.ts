@@ -5,6 +5,7 @@ const TYPE_MASK = 0x3fff;
 
 export interface NetlinkMessage {
   readonly type: number;
+  readonly flags: number;
   /** In a response, the sequence number of the request. */
   readonly sequence: number;
   readonly body: Buffer;
@@ -22,7 +23,12 @@ export function messagesOf(datagram: Buffer): NetlinkMessage[] {
     const length = Math.max(HEADER_BYTES, datagram.readUInt32LE(offset));
     const body = datagram.subarray(offset + HEADER_BYTES, offset + length);
     const sequence = datagram.readUInt32LE(offset + 8);
-    messages.push({ type: datagram.readUInt16LE(offset + 4), sequence, body });
+    messages.push({
+      type: datagram.readUInt16LE(offset + 4),
+      flags: datagram.readUInt16LE(offset + 6),
+      sequence,
+      body,
+    });
     offset += (length + 3) & ~3;
   }
   return messages;

@@ -2,9 +2,9 @@
  * rtnetlink(7) messages for links, addresses and routes. Container setup sends them directly, because a child process
  * would cost ten times as much.
  */
-import { formatIp, formatPrefix, type IpAddress, type IpPrefix } from '@skep/kernel';
+import { formatIp, formatPrefix, requireIp, type IpAddress, type IpPrefix } from '@skep/kernel';
 
-import { messagesOf } from './netlink-reader.ts';
+import { attributesOf, messagesOf } from './netlink-reader.ts';
 
 const RTM_NEWLINK = 16;
 const RTM_DELLINK = 17;
@@ -12,6 +12,9 @@ const RTM_NEWADDR = 20;
 const RTM_NEWROUTE = 24;
 const RTM_NEWNEIGH = 28;
 const NLMSG_ERROR = 2;
+/** In an error: the request is not quoted, and attributes follow. */
+const NLM_F_CAPPED_WITH_TLVS = 0x300;
+const NLMSGERR_ATTR_MSG = 1;
 const NLM_F_REQUEST = 0x1;
 const NLM_F_ACK = 0x4;
 const NLM_F_REPLACE = 0x100;
@@ -34,6 +37,7 @@ const IFLA_INFO = { kind: 1, data: 2, slaveKind: 4, slaveData: 5 } as const;
 const VETH_INFO_PEER = 1;
 const IFLA_BRPORT_HAIRPIN = 4;
 const IFLA_BRPORT_ISOLATED = 33;
+const IFLA_VXLAN = { id: 1, local: 4, learning: 7, port: 15 } as const;
 const IFLA_MACVLAN_MODE = 1;
 const MACVLAN_MODE = { private: 1, vepa: 2, bridge: 4, passthru: 8 } as const;
 const IFLA_INET6_ADDR_GEN_MODE = 8;
@@ -61,6 +65,8 @@ export interface NetlinkRequest {
   readonly what: string;
   /** Whether to omit NLM_F_ACK. */
   readonly isSilent?: boolean;
+  /** An error that counts as success. */
+  readonly ignoredErrno?: number | undefined;
 }
 
 export interface VethEnd {
@@ -113,6 +119,59 @@ export function addMacvlan(link: {
     ]),
   ]);
   return { type: RTM_NEWLINK, flags: NLM_F_CREATE | NLM_F_EXCL, body, what: 'create a macvlan interface' };
+}
+
+/** Creates a VXLAN device that learns nothing, in the namespace `namespaceFd`. An empty `local` lets the routes choose. */
+export function addVxlan(link: {
+  readonly name: string;
+  readonly vni: number;
+  readonly local: string;
+  readonly port: number;
+  readonly namespaceFd: number;
+}): NetlinkRequest {
+  const tunnel = [
+    uint32(IFLA_VXLAN.id, link.vni),
+    ...(link.local === '' ? [] : [ip(IFLA_VXLAN.local, requireIp(link.local))]),
+    uint8(IFLA_VXLAN.learning, 0),
+    attribute(IFLA_VXLAN.port, portBytes(link.port)),
+  ];
+  return addLink(link.name, 'vxlan', tunnel, [uint32(IFLA.namespaceFd, link.namespaceFd)]);
+}
+
+export function addLink(
+  name: string,
+  kind: 'bridge' | 'vxlan',
+  data: readonly Buffer[] = [],
+  attributes: readonly Buffer[] = [],
+): NetlinkRequest {
+  const info = [text(IFLA_INFO.kind, kind), ...(data.length === 0 ? [] : [nested(IFLA_INFO.data, data)])];
+  const body = Buffer.concat([
+    linkHeader(),
+    text(IFLA.name, name),
+    ...attributes,
+    nested(IFLA.linkInfo, info),
+  ]);
+  return { type: RTM_NEWLINK, flags: NLM_F_CREATE | NLM_F_EXCL, body, what: `create interface ${name}` };
+}
+
+/** Sets the given properties of an existing link. */
+export function changeLink(link: {
+  readonly name: string;
+  readonly group: number;
+  readonly mtu?: number;
+  readonly macAddress?: string;
+  readonly masterIndex?: number;
+}): NetlinkRequest {
+  const { name, group, mtu, macAddress, masterIndex } = link;
+  const body = Buffer.concat([
+    linkHeader(),
+    mtu === undefined
+      ? text(IFLA.name, name)
+      : endAttributes({ name, mtu, ...(macAddress && { macAddress }) }),
+    uint32(IFLA.group, group),
+    ...(masterIndex === undefined ? [] : [uint32(IFLA.master, masterIndex)]),
+  ]);
+  return { type: RTM_NEWLINK, flags: 0, body, what: `set up interface ${name}` };
 }
 
 export function renameLink(deviceIndex: number, name: string): NetlinkRequest {
@@ -251,13 +310,21 @@ export function encodeBatch(requests: readonly NetlinkRequest[], firstSequence: 
 export interface NetlinkAck {
   readonly sequence: number;
   readonly errno: number;
+  /** The kernel's explanation, if the socket has requested one. */
+  readonly message?: string;
 }
 
 /** Decodes the acknowledgements in a datagram and skips other messages. */
 export function decodeAcks(datagram: Buffer): NetlinkAck[] {
-  return messagesOf(datagram).flatMap(({ type, sequence, body }) =>
-    type === NLMSG_ERROR && body.length >= 4 ? [{ sequence, errno: Math.abs(body.readInt32LE(0)) }] : [],
-  );
+  return messagesOf(datagram).flatMap(({ type, flags, sequence, body }) => {
+    if (type !== NLMSG_ERROR || body.length < 4) {
+      return [];
+    }
+    const hasDetails = (flags & NLM_F_CAPPED_WITH_TLVS) === NLM_F_CAPPED_WITH_TLVS;
+    const details = hasDetails ? attributesOf(body.subarray(4 + HEADER_BYTES)) : undefined;
+    const message = details?.get(NLMSGERR_ATTR_MSG)?.value.subarray(0, -1).toString();
+    return [{ sequence, errno: Math.abs(body.readInt32LE(0)), ...(message && { message }) }];
+  });
 }
 
 function linkHeader(flags = 0, change = 0): Buffer {
@@ -276,7 +343,8 @@ function endAttributes({ name, mtu, macAddress }: VethEnd): Buffer {
 }
 
 export function attribute(type: number, value: Buffer): Buffer {
-  const bytes = Buffer.alloc(aligned(4 + value.length));
+  // Unlike `Buffer.alloc`, this takes the memory from a pool.
+  const bytes = Buffer.allocUnsafe(aligned(4 + value.length)).fill(0);
   bytes.writeUInt16LE(4 + value.length, 0);
   bytes.writeUInt16LE(type, 2);
   value.copy(bytes, 4);
@@ -291,7 +359,7 @@ export function text(type: number, value: string): Buffer {
   return attribute(type, Buffer.from(`${value}\0`));
 }
 
-function uint8(type: number, value: number): Buffer {
+export function uint8(type: number, value: number): Buffer {
   return attribute(type, Buffer.of(value));
 }
 
@@ -301,11 +369,19 @@ export function uint32(type: number, value: number): Buffer {
   return attribute(type, bytes);
 }
 
-export function ip(type: number, { family, value }: IpAddress): Buffer {
-  return attribute(type, Buffer.from(value.toString(16).padStart(family === 4 ? 8 : 32, '0'), 'hex'));
+export function ip(type: number, address: IpAddress): Buffer {
+  return attribute(type, ipBytes(address));
 }
 
-function macBytes(address: string): Buffer {
+export function ipBytes({ family, value }: IpAddress): Buffer {
+  return Buffer.from(value.toString(16).padStart(family === 4 ? 8 : 32, '0'), 'hex');
+}
+
+export function portBytes(port: number): Buffer {
+  return Buffer.of(port >> 8, port & 0xff);
+}
+
+export function macBytes(address: string): Buffer {
   return Buffer.from(address.replaceAll(':', ''), 'hex');
 }
 

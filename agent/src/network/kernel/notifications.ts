@@ -6,6 +6,7 @@ import { formatIp } from '@skep/kernel';
 
 import { keyOf } from './kernel-object.ts';
 import { attributesOf, messagesOf } from './netlink-reader.ts';
+import { NFT_FAMILIES, NF_TABLES } from './nft-messages.ts';
 
 /** Multicast group masks: IPv4 addresses, routes and rules, and IPv6 routes and rules; and nftables. */
 export const ROUTE_GROUPS = (1 << 4) | (1 << 6) | (1 << 7) | (1 << 10) | (1 << 18);
@@ -18,7 +19,6 @@ const IFA = { local: 2, label: 3 } as const;
 const RTA = { destination: 1, table: 15 } as const;
 const FRA_PRIORITY = 6;
 
-const NF_TABLES = 10 << 8;
 const NFT = {
   addTable: 0,
   removeTable: 2,
@@ -29,7 +29,9 @@ const NFT = {
 } as const;
 /** The table name is attribute 1 in every message type. */
 const NFTA = { table: 1, chainName: 3, chainHook: 4, chainOfRule: 2 } as const;
-const FAMILIES: Readonly<Record<number, string>> = { 1: 'inet', 2: 'ip', 7: 'bridge', 10: 'ip6' };
+const FAMILIES = new Map<number, string>(
+  Object.entries(NFT_FAMILIES).map(([name, number]) => [number, name]),
+);
 
 /** Returns the {@link keyOf} keys of the removed objects. */
 export function decodeRemovals(datagram: Buffer): string[] {
@@ -76,7 +78,7 @@ export interface NftEvent {
 export function decodeNftEvents(datagram: Buffer): NftEvent[] {
   return messagesOf(datagram).flatMap(({ type, body }) => {
     const kind = KINDS.get(type - NF_TABLES);
-    const family = FAMILIES[body[0] ?? 0];
+    const family = FAMILIES.get(body[0] ?? 0);
     if (kind === undefined || family === undefined) {
       return [];
     }

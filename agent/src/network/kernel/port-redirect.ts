@@ -4,20 +4,19 @@
  */
 import { formatIp, type IpAddress } from '@skep/kernel';
 
-import { attribute, nested, text } from './netlink.ts';
+import { attribute, nested, portBytes, text } from './netlink.ts';
 import type { NetlinkRequest } from './netlink.ts';
+import { NFT_FAMILIES, NF_TABLES, nftHeader, nftNumber as number, nftTransaction } from './nft-messages.ts';
 
 const NLM_F_CREATE = 0x400;
 const NLM_F_APPEND = 0x800;
-const BATCH = { begin: 16, end: 17 } as const;
-const NF_TABLES = 10 << 8;
 const MESSAGE = {
   newTable: NF_TABLES,
   removeTable: NF_TABLES | 2,
   newChain: NF_TABLES | 3,
   newRule: NF_TABLES | 6,
 };
-const IPV4 = 2;
+const IPV4 = NFT_FAMILIES.ip;
 const LOCAL_OUT = 3;
 /** Responses are rewritten before conntrack, and queries after DNAT. */
 const CHAINS = {
@@ -77,7 +76,7 @@ export function redirectPorts(
   const message = (type: number, attributes: readonly Buffer[]): NetlinkRequest => {
     const flags =
       type === MESSAGE.removeTable ? 0 : NLM_F_CREATE | (type === MESSAGE.newRule ? NLM_F_APPEND : 0);
-    return { type, flags, body: Buffer.concat([header(IPV4, 0), ...attributes]), what };
+    return { type, flags, body: Buffer.concat([nftHeader(IPV4), ...attributes]), what };
   };
   const name = text(TABLE_NAME, table);
   const chain = (of: keyof typeof CHAINS): NetlinkRequest =>
@@ -107,14 +106,15 @@ export function redirectPorts(
     ...redirects.map((redirect) => rule('translations', translationExpressions(redirect))),
   ];
   const content = mode === 'rewriting' ? rewriting : translating;
-  return [
-    { type: BATCH.begin, flags: 0, body: header(0, NF_TABLES >> 8), what, isSilent: true },
-    // Replace any existing table. Creating it first keeps the deletion from failing.
-    message(MESSAGE.newTable, [name]),
-    message(MESSAGE.removeTable, [name]),
-    ...(redirects.length === 0 ? [] : [message(MESSAGE.newTable, [name]), ...content()]),
-    { type: BATCH.end, flags: 0, body: header(0, NF_TABLES >> 8), what, isSilent: true },
-  ];
+  return nftTransaction(
+    [
+      // Replace any existing table. Creating it first keeps the deletion from failing.
+      message(MESSAGE.newTable, [name]),
+      message(MESSAGE.removeTable, [name]),
+      ...(redirects.length === 0 ? [] : [message(MESSAGE.newTable, [name]), ...content()]),
+    ],
+    what,
+  );
 }
 
 /** `ip daddr 127.0.0.11 udp dport 53 udp dport set 65053` */
@@ -201,20 +201,4 @@ function setRegister(value: Buffer): Buffer {
 
 function expression(name: string, data: readonly Buffer[]): Buffer {
   return nested(ELEMENT, [text(EXPRESSION.name, name), nested(EXPRESSION.data, data)]);
-}
-
-/** struct nfgenmsg. */
-function header(family: number, resource: number): Buffer {
-  return Buffer.of(family, 0, resource >> 8, resource & 0xff);
-}
-
-/** nftables attributes use network byte order. */
-function number(type: number, value: number): Buffer {
-  const bytes = Buffer.alloc(4);
-  bytes.writeInt32BE(value);
-  return attribute(type, bytes);
-}
-
-function portBytes(port: number): Buffer {
-  return Buffer.of(port >> 8, port & 0xff);
 }

@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
+import { KernelCache } from './kernel-cache.ts';
 import { keyOf, toKernelState } from './kernel-object.ts';
 import type { KernelObject, KernelState } from './kernel-object.ts';
-import { applyOps, reconcile } from './reconcile.ts';
+import { reconcile } from './reconcile.ts';
 
 const device = fc.constantFrom('skx1', 'skx2', 'skb0', 'skv0');
 
@@ -79,8 +80,9 @@ const sorted = (value: KernelState): KernelObject[] =>
 test('applying the operations to the actual state yields the desired state', () => {
   fc.assert(
     fc.property(state, state, (desired, actual) => {
-      const ops = reconcile(desired, actual);
-      expect(sorted(applyOps(applyOps(actual, ops.additions), ops.removals))).toEqual(sorted(desired));
+      const cache = new KernelCache(actual);
+      cache.reconcile(desired, []);
+      expect(sorted(cache.objects)).toEqual(sorted(desired));
     }),
   );
 });

@@ -36,7 +36,7 @@ const ORDER: Readonly<Record<KernelObject['kind'], number>> = {
  */
 export function reconcile(desired: KernelState, actual: KernelState): KernelOps {
   const links = classifyLinks(desired, actual);
-  const { additions, lostVeths } = planAdditions(desired, actual, links.recreated);
+  const { additions, lostVeths } = planAdditions(desired, actual, links);
   for (const link of links.recreated.values()) {
     additions.push({ type: 'remove', object: link });
   }
@@ -57,11 +57,14 @@ interface LinkChanges {
   readonly removed: ReadonlySet<string>;
   /** Devices that cannot be changed in place and must be recreated. */
   readonly recreated: ReadonlyMap<string, KernelObject>;
+  /** Devices that are changed in place. Setting their MAC address deletes even their permanent neighbours. */
+  readonly changed: ReadonlySet<string>;
 }
 
 function classifyLinks(desired: KernelState, actual: KernelState): LinkChanges {
   const removed = new Set<string>();
   const recreated = new Map<string, KernelObject>();
+  const changed = new Set<string>();
   for (const [key, object] of actual) {
     if (object.kind !== 'link') {
       continue;
@@ -71,21 +74,24 @@ function classifyLinks(desired: KernelState, actual: KernelState): LinkChanges {
       removed.add(object.name);
     } else if (!canChange(object, next)) {
       recreated.set(object.name, object);
+    } else if (object.type !== 'veth' && !isSameObject(object, next)) {
+      changed.add(object.name);
     }
   }
-  return { removed, recreated };
+  return { removed, recreated, changed };
 }
 
 function planAdditions(
   desired: KernelState,
   actual: KernelState,
-  recreated: ReadonlyMap<string, KernelObject>,
+  { recreated, changed }: LinkChanges,
 ): { readonly additions: KernelOp[]; readonly lostVeths: string[] } {
   const additions: KernelOp[] = [];
   const lostVeths: string[] = [];
   for (const [key, object] of desired) {
-    const device = deviceOf(object);
-    const existing = device !== undefined && recreated.has(device) ? undefined : actual.get(key);
+    const device = deviceOf(object) ?? '';
+    const isLost = recreated.has(device) || (object.kind === 'neighbour' && changed.has(device));
+    const existing = isLost ? undefined : actual.get(key);
     if (existing !== undefined) {
       if (!isSameObject(existing, object)) {
         additions.push({ type: 'change', object });
@@ -97,29 +103,6 @@ function planAdditions(
     }
   }
   return { additions, lostVeths };
-}
-
-/** Returns the state that results from applying `ops` to `actual`. */
-export function applyOps(actual: KernelState, ops: readonly KernelOp[]): KernelState {
-  if (ops.length === 0) {
-    return actual;
-  }
-  const state = new Map(actual);
-  for (const op of ops) {
-    if (op.type !== 'remove') {
-      state.set(keyOf(op.object), op.object);
-      continue;
-    }
-    state.delete(keyOf(op.object));
-    if (op.object.kind === 'link') {
-      for (const [key, object] of state) {
-        if (deviceOf(object) === op.object.name) {
-          state.delete(key);
-        }
-      }
-    }
-  }
-  return state;
 }
 
 /** Whether a link can be changed in place. Its type and tunnel parameters are fixed at creation. */
@@ -145,15 +128,16 @@ function isForwarding({ object }: KernelOp): boolean {
   return object.kind === 'sysctl' && object.path === IPV6_FORWARDING;
 }
 
+/** A veth may be a port of a bridge, so it follows the other links. */
+function isLateOfKind(op: KernelOp): boolean {
+  return isForwarding(op) || (op.object.kind === 'link' && op.object.type === 'veth');
+}
+
 function sortOps(ops: readonly KernelOp[], direction: 1 | -1): KernelOp[] {
-  const rank = (op: KernelOp): number =>
-    op.type === 'remove' && direction === 1 ? -1 : ORDER[op.object.kind] + (isForwarding(op) ? 0.5 : 0);
-  return [...ops].sort((a, b) => {
-    const byKind = (rank(a) - rank(b)) * direction;
-    if (byKind !== 0) {
-      return byKind;
-    }
-    const [keyA, keyB] = [keyOf(a.object), keyOf(b.object)];
-    return keyA < keyB ? -1 : keyA > keyB ? 1 : 0;
-  });
+  const rankOf = (op: KernelOp): number =>
+    op.type === 'remove' && direction === 1 ? -1 : ORDER[op.object.kind] + (isLateOfKind(op) ? 0.5 : 0);
+  return ops
+    .map((op) => ({ op, rank: rankOf(op) * direction, key: keyOf(op.object) }))
+    .sort((a, b) => a.rank - b.rank || (a.key < b.key ? -1 : 1))
+    .map(({ op }) => op);
 }

@@ -1,6 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { endianness } from 'node:os';
 
+import { listTcpListeners } from './socket-diag.ts';
+
 /** The TCP traffic of a network namespace. */
 export interface TcpActivity {
   /** The number of incoming connections since the namespace was created. */
@@ -34,10 +36,20 @@ export interface TcpListener {
   readonly port: number;
 }
 
+/** An IPv4 address, also mapped to IPv6, or the IPv6 wildcard. */
+const REACHABLE = /^(?:0{20}ffff|0{24}(?=0{8}))?(\w{8})$/;
 const LISTENING = /^ *\d+: (?:0{16}(?:FFFF0000|0000FFFF)|0{24}(?=0{8}))?(\w{8}):(\w{4}) \w+:\w{4} 0A /gm;
 
 /** Reads the listeners in the namespace of a process. Unlike a connection, this is invisible to the application. */
 export async function readTcpListeners(pid: number): Promise<TcpListener[]> {
+  const listed = listTcpListeners(pid)?.flatMap(({ address, port }) => {
+    const ipv4 = REACHABLE.exec(address)?.[1];
+    return ipv4 === undefined ? [] : { address: Buffer.from(ipv4, 'hex').join('.'), port };
+  });
+  return listed ?? readListenersFromProc(pid);
+}
+
+async function readListenersFromProc(pid: number): Promise<TcpListener[]> {
   return [...(await readSockets(pid)).matchAll(LISTENING)].map(([, address = '', port = '']) => ({
     address: parseAddress(address),
     port: Number.parseInt(port, 16),

@@ -1,9 +1,10 @@
 import type { IpFamily } from '@skep/kernel';
 import { isEncryptedNetwork } from '@skep/model';
+import type { WirePeer } from '@skep/wire';
 
-import { usablePeers, type ActiveOverlay } from '../state/active-overlays.ts';
+import { endpointsOn, type ActiveOverlay } from '../state/active-overlays.ts';
 import { targetPortOf } from '../state/endpoint-targets.ts';
-import type { ClusterNetworkState } from '../state/state.ts';
+import type { PlanInput } from '../state/plan-input.ts';
 import type { NftChain } from './render-nft.ts';
 
 function chain(hook: string, rules: readonly string[]): NftChain {
@@ -54,24 +55,23 @@ export function encryptionGuard(
  * leave as a new outbound flow, in plain text. UDP has no flags, so the source port identifies it.
  */
 export function udpReplyGuard(
-  cluster: ClusterNetworkState | undefined,
+  { cluster, directory }: PlanInput,
   ingress: ActiveOverlay | undefined,
+  peers: ReadonlyMap<string, WirePeer>,
 ): [name: string, chain: NftChain][] {
   if (cluster === undefined || ingress === undefined || !isEncryptedNetwork(ingress.network.driverOpts)) {
     return [];
   }
-  const portsOf = new Map(cluster.services.map(({ id, ingressPorts }) => [id, ingressPorts]));
-  const sources = ingress.endpoints
-    .filter(({ nodeId }) => nodeId === cluster.self.nodeId)
-    .flatMap(({ address, serviceId, targets }) =>
-      (portsOf.get(serviceId) ?? [])
+  const sources = endpointsOn(ingress, directory.endpointsBy.node.get(cluster.self.nodeId)).flatMap(
+    ({ address, serviceId, targets }) =>
+      (directory.services.get(serviceId)?.ingressPorts ?? [])
         .filter(({ protocol }) => protocol === 'udp')
         .map((port) => `${address} . ${String(targetPortOf({ targets }, port))}`),
-    );
-  const nodes = usablePeers(cluster).map(({ addr }) => addr);
-  if (sources.length === 0 || nodes.length === 0) {
+  );
+  if (sources.length === 0 || peers.size === 0) {
     return [];
   }
+  const nodes = [...peers.values()].map(({ addr }) => addr);
   const setOf = (items: readonly string[]): string => `{ ${[...new Set(items)].sort().join(', ')} }`;
   const group = String(ingress.group);
   const rule =

@@ -42,6 +42,15 @@ export function baseSets(family: IpFamily, hasNumberedMaps: boolean): Sets {
           },
         }
       : {}),
+    // The same for a port of the routing mesh, and the backend's address and port.
+    ...(hasNumberedMaps && family === 4
+      ? {
+          mesh_targets: {
+            kind: 'map',
+            definition: 'typeof meta l4proto . th dport . numgen random mod 2 : ip daddr . th dport',
+          },
+        }
+      : {}),
   };
 }
 
@@ -191,17 +200,33 @@ function onIngress({ ingressGroup }: BaseParameters, rule: string): readonly str
 }
 
 /**
- * Marks untranslated packets within an overlay network for the fast path. The first packet of a flow is skipped,
- * because it may still be translated. A flow is learned only if all of the host's firewalls accept the packet.
+ * Selects the packets within an overlay network for the fast path. The first packet of a flow is skipped, because it may
+ * still be translated. A flow is learned only if all of the host's firewalls accept the packet.
  */
 function fastPathRules({ fastPathPriority, ...base }: BaseParameters): readonly string[] {
   return fastPathPriority === undefined
     ? []
     : [
         `meta oifgroup and ${base.bridgeGroupMask} == ${base.group} meta iifgroup . meta oifgroup @same_network ` +
-          'ct status and (confirmed | snat | dnat) == confirmed meta oifgroup != @ingress_groups ' +
-          `meta priority set ${fastPathPriority}`,
+          'ct status and (confirmed | snat) == confirmed meta oifgroup != @ingress_groups jump fast_path',
       ];
+}
+
+/**
+ * A translated connection must outlive a pause, although conntrack misses its acknowledgements. Its mark shows that it got
+ * the timeouts for that (`vip-timeouts.ts`), and its expiration that they still apply. A FIN removes the flow.
+ */
+function fastPathChain({ fastPathPriority, markMask }: BaseParameters): Chains {
+  const matches = [
+    'ct status and dnat == 0',
+    `ct mark and ${markMask} == ${markMask} ct expiration > 30m`,
+    'tcp flags fin',
+  ];
+  return fastPathPriority === undefined
+    ? {}
+    : {
+        fast_path: { rules: matches.map((match) => `${match} meta priority set ${fastPathPriority} return`) },
+      };
 }
 
 /** Marks each mesh connection with its entry host. */
@@ -227,6 +252,7 @@ function clusterChains(base: BaseParameters): Chains {
       ],
     },
     [ENTRY_ZONES_CHAIN]: { rules: [] },
+    ...fastPathChain(base),
     prerouting_mark: {
       hook: 'type filter hook prerouting priority mangle; policy accept;',
       rules: ingress(
@@ -293,4 +319,8 @@ function groupTests({ group, groupMask }: BaseParameters): GroupTests {
     isOurs: (field) => `meta ${field} and ${groupMask} == ${group}`,
     isNotOurs: (field) => `meta ${field} and ${groupMask} != ${group}`,
   };
+}
+
+export function hex(value: number): string {
+  return `0x${value.toString(16)}`;
 }

@@ -3,7 +3,8 @@ import { DEFAULT_PROJECT } from '@skep/model';
 import { allowsProject } from '@skep/model/network-policy';
 
 import { projectFinder, projectOfContainer, projectTags, type IsolationState } from '../state/isolation.ts';
-import type { ClusterNetworkState, LocalContainer } from '../state/state.ts';
+import type { PlanInput } from '../state/plan-input.ts';
+import type { ClusterTopology } from '../state/state.ts';
 import { addressRules, deny, ruleFor, type Direction } from './policy-terms.ts';
 
 /** A port of the routing mesh, or of the node `nodeId`. */
@@ -36,11 +37,10 @@ export class NodePortRules {
   readonly #published: readonly PublishedPort[];
 
   constructor(
-    cluster: ClusterNetworkState,
+    { self, peers }: ClusterTopology,
     isolation: IsolationState,
-    containers: readonly LocalContainer[],
+    { containers, directory }: PlanInput,
   ) {
-    const { self, peers, services } = cluster;
     const { projects, nodeAddresses, olderNodes, proxyPorts, policies, hostPorts } = isolation;
     const others = peers.filter(({ nodeId }) => nodeId !== self.nodeId);
     const known = [...others, { nodeId: self.nodeId, addr: self.dataPathAddr, otherAddrs: [] }];
@@ -60,7 +60,7 @@ export class NodePortRules {
     this.#selfId = self.nodeId;
     const projectOf = projectFinder(projects);
     const allowed = new Map(policies.map(({ serviceId, allowProjects }) => [serviceId, allowProjects]));
-    const mesh = services.flatMap(({ id, name, ingressPorts }) =>
+    const mesh = directory.publishing.flatMap(({ id, name, ingressPorts }) =>
       ingressPorts.map(({ protocol, publishedPort = 0 }) => ({
         key: keyOf(protocol, publishedPort),
         project: projectOf(name),

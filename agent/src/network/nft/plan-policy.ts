@@ -1,6 +1,6 @@
 import { parseIp, present } from '@skep/kernel';
 import { DEFAULT_PROJECT, shortName } from '@skep/model';
-import type { WirePolicy } from '@skep/wire';
+import type { WireEndpoint, WirePolicy } from '@skep/wire';
 
 import type { ActiveOverlay } from '../state/active-overlays.ts';
 import {
@@ -12,7 +12,7 @@ import {
 } from '../state/isolation.ts';
 import { routedVethName } from '../state/naming.ts';
 import type { PlanInput } from '../state/plan-input.ts';
-import type { ClusterNetworkState, LocalContainer } from '../state/state.ts';
+import type { ClusterTopology, LocalContainer } from '../state/state.ts';
 import { planBridgeGuard, type GuardedPort } from './bridge-guard.ts';
 import { DNS_PORT, NodePortRules, type Caller } from './node-port-rules.ts';
 import { onBridge, policyChains, policySets } from './policy-base.ts';
@@ -32,16 +32,25 @@ import type { NftChain, NftModel } from './render-nft.ts';
 import { grantsOf, sourcesOf, type Sources } from './source-rules.ts';
 
 /** The tables that isolate projects and enforce network policies. */
-export interface PolicyTables {
+interface PolicyTables {
   readonly inet: NftModel;
   /** Only while an isolated task is on a bridge. */
   readonly bridge?: NftModel;
 }
 
+type EndpointsOf = (overlay: ActiveOverlay) => readonly WireEndpoint[];
+
 /** Plans the policy tables. A cluster without projects and policies has none. `overlays` has each network once per family. */
-export function planPolicy(input: PlanInput, overlays: readonly ActiveOverlay[]): PolicyTables | undefined {
+export function planPolicy(
+  input: PlanInput,
+  overlays: readonly ActiveOverlay[],
+  endpointsOf: EndpointsOf,
+): PolicyTables | undefined {
   const { cluster } = input;
-  return cluster?.isolation && new PolicyPlanner(input, cluster, cluster.isolation, overlays).plan();
+  return (
+    cluster?.isolation &&
+    new PolicyPlanner(input, cluster, cluster.isolation, { overlays, endpointsOf }).plan()
+  );
 }
 
 /** The containers that share the chains for their outgoing connections. */
@@ -58,6 +67,7 @@ class PolicyPlanner {
   readonly #input: PlanInput;
   readonly #isolation: IsolationState;
   readonly #overlays: readonly ActiveOverlay[];
+  readonly #endpointsOf: EndpointsOf;
   readonly #nodes: NodePortRules;
   readonly #vxlanPort: string;
   readonly #projectOf: (name: string) => string;
@@ -69,14 +79,18 @@ class PolicyPlanner {
 
   constructor(
     input: PlanInput,
-    cluster: ClusterNetworkState,
+    cluster: ClusterTopology,
     isolation: IsolationState,
-    overlays: readonly ActiveOverlay[],
+    {
+      overlays,
+      endpointsOf,
+    }: { readonly overlays: readonly ActiveOverlay[]; readonly endpointsOf: EndpointsOf },
   ) {
+    this.#endpointsOf = endpointsOf;
     this.#input = input;
     this.#isolation = isolation;
     this.#overlays = overlays;
-    this.#nodes = new NodePortRules(cluster, isolation, input.containers);
+    this.#nodes = new NodePortRules(cluster, isolation, input);
     this.#vxlanPort = String(cluster.self.dataPathPort);
     this.#projectOf = projectFinder(isolation.projects);
     this.#chains = new Map(policyChains(input.naming, OTHER_CLIENTS.id));
@@ -163,11 +177,7 @@ class PolicyPlanner {
     }
     return this.#chain(`${direction.name}_server_${serviceId}_${String(overlay.network.vni)}`, () => {
       const sources =
-        this.#sources.get(networkId) ??
-        sourcesOf(
-          views.flatMap(({ endpoints }) => endpoints),
-          this.#projectOf,
-        );
+        this.#sources.get(networkId) ?? sourcesOf(views.flatMap(this.#endpointsOf), this.#projectOf);
       this.#sources.set(networkId, sources);
       const project = this.#projectOf(container.name);
       const service = shortName(project, serviceNameOf(container.name)).toLowerCase();
@@ -241,11 +251,12 @@ class PolicyPlanner {
     const older = new Set(this.#isolation.olderNodes);
     const closed = this.#overlays
       .filter(
-        ({ network, endpoints }) => !network.isIngress && !endpoints.some(({ nodeId }) => older.has(nodeId)),
+        (overlay) =>
+          !overlay.network.isIngress && !this.#endpointsOf(overlay).some(({ nodeId }) => older.has(nodeId)),
       )
       .map(({ network }) => network.vni);
     const hidden = this.#overlays
-      .flatMap(({ network, endpoints }) => (network.isIngress ? endpoints : []))
+      .flatMap((overlay) => (overlay.network.isIngress ? this.#endpointsOf(overlay) : []))
       .filter(({ serviceId, taskName }) => serviceId !== '' && this.#projectOf(taskName) !== DEFAULT_PROJECT)
       .map(({ address }) => String(parseIp(address)?.value ?? 0));
     const chain = this.#chain('older_nodes', () => [

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
-import { planNetworks } from '../plan/plan.ts';
+import { Part, PlanLedgers } from '../plan/part.ts';
+import { planNetworks, plannerOfInputs } from '../testing/plan-networks.ts';
 import { SAMPLE_CLUSTER, SAMPLE_INPUT } from '../testing/sample-cluster.ts';
 import { renderNftDelta, renderNftTable } from './render-nft.ts';
 import type { NftChain, NftModel, NftSet } from './render-nft.ts';
@@ -116,6 +117,15 @@ const model: fc.Arbitrary<NftModel> = fc
     return { sets, chains };
   });
 
+function deltaBetween(from: NftModel, to: NftModel) {
+  const part = new Part(new PlanLedgers(), 0, '');
+  part.table(4, from);
+  part.plan.tables[4].takeDelta();
+  part.withdrawAll();
+  part.table(4, to);
+  return part.plan.tables[4].takeDelta();
+}
+
 describe('transactions', () => {
   test('a full table replaces the existing one', () => {
     fc.assert(
@@ -130,7 +140,7 @@ describe('transactions', () => {
   test('a delta turns one table into the other, in an order nft accepts', () => {
     fc.assert(
       fc.property(model, model, (from, to) => {
-        const result = interpret(from, renderNftDelta('ip t', from, to));
+        const result = interpret(from, renderNftDelta('ip t', deltaBetween(from, to)!));
         expect(renderNftTable('ip t', result)).toBe(renderNftTable('ip t', to));
       }),
     );
@@ -139,31 +149,28 @@ describe('transactions', () => {
   test('there is no delta between equals', () => {
     fc.assert(
       fc.property(model, (same) => {
-        expect(renderNftDelta('ip t', same, same)).toBe('');
+        expect(renderNftDelta('ip t', deltaBetween(same, same)!)).toBe('');
       }),
     );
   });
 
   test('different set definitions replace the table', () => {
     const { nft } = planNetworks(SAMPLE_INPUT);
-    expect(renderNftDelta('ip skep', EMPTY, nft)).toBe(renderNftTable('ip skep', nft));
+    expect(deltaBetween(EMPTY, nft)).toBeUndefined();
   });
 
   test('removing an endpoint changes only a few elements', () => {
-    const { nft } = planNetworks(SAMPLE_INPUT);
+    const plan = plannerOfInputs();
+    plan(SAMPLE_INPUT).nft.takeDelta();
     const endpoints = SAMPLE_CLUSTER.endpoints.map((endpoint) => ({
       ...endpoint,
       isServing: endpoint.taskId !== 't3',
     }));
-    const next = planNetworks({ ...SAMPLE_INPUT, cluster: { ...SAMPLE_CLUSTER, endpoints } }).nft;
-    expect(renderNftDelta('ip skep', nft, next).split('\n')).toEqual([
+    const next = plan({ ...SAMPLE_INPUT, cluster: { ...SAMPLE_CLUSTER, endpoints } }).nft;
+    expect(renderNftDelta('ip skep', next.takeDelta()!).split('\n')).toEqual([
       'delete element ip skep service_targets { 10.0.1.2 . 2 : 10.0.1.13 }',
       'delete element ip skep service_vips { 0x52001001 . 10.0.1.2 : goto one_of_3 }',
-      'add chain ip skep one_of_2',
-      'add rule ip skep one_of_2 dnat to ip daddr . numgen random mod 2 map @service_targets',
       'add element ip skep service_vips { 0x52001001 . 10.0.1.2 : goto one_of_2 }',
-      'flush chain ip skep one_of_3',
-      'delete chain ip skep one_of_3',
       '',
     ]);
   });

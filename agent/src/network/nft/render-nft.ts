@@ -24,20 +24,37 @@ export interface NftChain {
   readonly rules: readonly string[];
 }
 
+/** The changes to a table whose sets and hooks stay the same. */
+export interface NftDelta {
+  readonly sets: readonly {
+    readonly name: string;
+    readonly definition: string;
+    /** An element with a new value is in both. */
+    readonly deleted: ReadonlyMap<string, string>;
+    readonly added: ReadonlyMap<string, string>;
+  }[];
+  readonly chains: readonly {
+    readonly name: string;
+    readonly from: NftChain | undefined;
+    readonly to: NftChain | undefined;
+  }[];
+}
+
 /** Returns a table's family and name in nft syntax: `ip skep`, `ip6 skep`. */
 export function nftTableOf(family: IpFamily, name: string): string {
   return `${family === 4 ? 'ip' : 'ip6'} ${name}`;
 }
 
-export type OurTables = Readonly<Record<'ipv4' | 'ipv6' | 'inet' | 'bridge', string>>;
+export type OurTables = Readonly<Record<'ipv4' | 'ipv6' | 'inet' | 'bridge' | 'timeouts', string>>;
 
-/** Returns all tables that we may create. The last two enforce isolation. */
+/** Returns all tables that we may create. `inet` and `bridge` enforce isolation. */
 export function ourTables(name: string): OurTables {
   return {
     ipv4: nftTableOf(4, name),
     ipv6: nftTableOf(6, name),
     inet: `inet ${name}_policy`,
     bridge: `bridge ${name}_policy`,
+    timeouts: `ip ${name}_timeouts`,
   };
 }
 
@@ -60,61 +77,22 @@ export function renderNftTable(table: string, model: NftModel): string {
 }
 
 /**
- * Renders the transaction that changes a table from `from` to `to`, or nothing if they are equal. Elements are deleted
- * first and chains last, because a referenced chain cannot be deleted. New chains precede the rules that refer to them.
+ * Renders the transaction that changes a table. Elements are deleted first and chains last, because a referenced chain
+ * cannot be deleted. New chains precede the rules that refer to them.
  */
-export function renderNftDelta(table: string, from: NftModel, to: NftModel): string {
-  if (!hasSameSchema(from, to)) {
-    return renderNftTable(table, to);
-  }
-  const elements = (name: string, model: NftModel): ReadonlyMap<string, string> =>
-    model.sets.get(name)?.elements ?? new Map<string, string>();
-  const removed = sorted(from.chains).filter(([name]) => !to.chains.has(name));
+export function renderNftDelta(table: string, { sets, chains }: NftDelta): string {
+  const removed = chains.filter(({ to }) => to === undefined);
   const lines = [
-    ...sorted(to.sets).flatMap(([name, set]) =>
-      elementLines('delete', table, name, difference(elements(name, from), set.elements)),
-    ),
-    ...sorted(to.chains).flatMap(([name, chain]) =>
-      from.chains.has(name) ? [] : chainLine(table, name, chain),
-    ),
-    ...sorted(to.chains).flatMap(([name, chain]) =>
-      chainDelta(table, name, { from: from.chains.get(name), to: chain }),
-    ),
-    ...sorted(to.sets).flatMap(([name, set]) =>
-      elementLines('add', table, name, difference(set.elements, elements(name, from))),
-    ),
-    ...['flush', 'delete'].flatMap((verb) => removed.map(([name]) => `${verb} chain ${table} ${name}`)),
+    ...sets.flatMap(({ name, deleted }) => elementLines('delete', table, name, deleted)),
+    ...chains.flatMap(({ name, from, to }) => (!from && to ? chainLine(table, name, to) : [])),
+    ...chains.flatMap(({ name, from, to }) => [
+      ...(from && to ? [`flush chain ${table} ${name}`] : []),
+      ...(to?.rules ?? []).map((rule) => `add rule ${table} ${name} ${rule}`),
+    ]),
+    ...sets.flatMap(({ name, added }) => elementLines('add', table, name, added)),
+    ...['flush', 'delete'].flatMap((verb) => removed.map(({ name }) => `${verb} chain ${table} ${name}`)),
   ];
-  return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
-}
-
-/** Whether the set definitions and hooks are equal. They cannot be changed in place. */
-function hasSameSchema(from: NftModel, to: NftModel): boolean {
-  const sets = [...to.sets].every(([name, set]) => {
-    const old = from.sets.get(name);
-    return old?.definition === set.definition && old.kind === set.kind;
-  });
-  return (
-    sets &&
-    from.sets.size === to.sets.size &&
-    [...to.chains].every(([name, chain]) => {
-      const old = from.chains.get(name);
-      return old === undefined || old.hook === chain.hook;
-    })
-  );
-}
-
-function chainDelta(
-  table: string,
-  name: string,
-  chains: { readonly from: NftChain | undefined; readonly to: NftChain },
-): string[] {
-  const { from, to } = chains;
-  const rules = to.rules.map((rule) => `add rule ${table} ${name} ${rule}`);
-  if (from === undefined) {
-    return rules;
-  }
-  return isSameRules(from, to) ? [] : [`flush chain ${table} ${name}`, ...rules];
+  return lines.map((line) => `${line}\n`).join('');
 }
 
 /** Renders a transaction that deletes the table if it exists. */
@@ -139,15 +117,6 @@ function elementLines(
   }
   const text = sorted(elements).map(([key, value]) => (value === '' ? key : `${key} : ${value}`));
   return [`${verb} element ${table} ${set} { ${text.join(', ')} }`];
-}
-
-/** Elements of `a` that `b` lacks or gives another value. */
-function difference(a: ReadonlyMap<string, string>, b: ReadonlyMap<string, string>): Map<string, string> {
-  return new Map([...a].filter(([key, value]) => b.get(key) !== value));
-}
-
-function isSameRules(a: NftChain, b: NftChain): boolean {
-  return a.rules.length === b.rules.length && a.rules.every((rule, index) => rule === b.rules[index]);
 }
 
 function sorted<T>(map: ReadonlyMap<string, T>): [string, T][] {

@@ -3,13 +3,16 @@ import { expect, test } from 'vitest';
 import { toKernelState } from '../kernel/kernel-object.ts';
 import { reconcile } from '../kernel/reconcile.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
+import { planNetworks } from '../testing/plan-networks.ts';
 import { SAMPLE_CLUSTER, SAMPLE_INPUT } from '../testing/sample-cluster.ts';
-import { planNetworks, type NetworkPlan } from './plan.ts';
 
 const keysOf = (...nodeIds: string[]) =>
   nodeIds.map((nodeId) => ({ nodeId, publicKey: `key-${nodeId}`, port: 7947 }));
 
-function planWith(encrypted: string, changes: Partial<ClusterNetworkState> = {}): NetworkPlan {
+function planWith(
+  encrypted: string,
+  changes: Partial<ClusterNetworkState> = {},
+): ReturnType<typeof planNetworks> {
   const networks = SAMPLE_CLUSTER.networks.map((network) =>
     network.id === encrypted ? { ...network, driverOpts: { encrypted: '' } } : network,
   );

@@ -11,13 +11,11 @@ import { containerRequests, ipv6Sysctls } from '../container/interface-setup.ts'
 import { HostNetwork } from '../host/host-network.ts';
 import { newLocalNetwork } from '../host/new-local-network.ts';
 import { encodeBatch } from '../kernel/netlink.ts';
-import { reconcile } from '../kernel/reconcile.ts';
-import { renderOps } from '../kernel/render-ip.ts';
 import { renderNftTable } from '../nft/render-nft.ts';
 import { DEFAULT_NAMING } from '../state/naming.ts';
 import { ipv6SampleContainer, IPV6_BRIDGE, IPV6_INPUT } from '../testing/ipv6-sample.ts';
+import { describeObjects, planNetworks } from '../testing/plan-networks.ts';
 import { SAMPLE_BRIDGE, SAMPLE_INPUT } from '../testing/sample-cluster.ts';
-import { planNetworks } from './plan.ts';
 
 const [NETWORK] = joinableNetworks([IPV6_BRIDGE], []);
 if (NETWORK === undefined) {
@@ -25,26 +23,16 @@ if (NETWORK === undefined) {
 }
 
 describe('the plan of a host with IPv6 networks', () => {
-  test('matches the golden file for iproute2 and nft', async () => {
+  test('matches the golden file of kernel objects and nft rules', async () => {
     const plan = planNetworks(IPV6_INPUT);
     expect(plan.problems).toEqual([]);
-    const rendered = renderOps(
-      reconcile(plan.kernel, new Map([...plan.kernel].filter(([key]) => key.startsWith('link skp'))))
-        .additions,
-    );
     const text = [
-      '# ip -6 -batch',
-      ...rendered.ip6.lines,
-      '# /proc/sys/net',
-      ...rendered.sysctls.map(({ path, value }) => `${path} = ${value}`),
+      ...describeObjects(plan.kernel).filter((line) => /::|ipv6/i.test(line)),
       '# nft',
       plan.nft6 === undefined ? '' : renderNftTable('ip6 skep', plan.nft6),
     ];
     await expect(text.join('\n')).toMatchFileSnapshot('./testdata/plan-ipv6.txt');
-    // The IPv4 commands and table contain no IPv6.
-    expect([...rendered.ip.lines, renderNftTable('ip skep', plan.nft)].join('\n')).not.toMatch(
-      /fd00|fe80|::/,
-    );
+    expect(renderNftTable('ip skep', plan.nft)).not.toMatch(/fd00|fe80|::/);
   });
 
   test('has no IPv6 table, sysctl or address if no network uses IPv6', () => {

@@ -1,10 +1,15 @@
 import { describe, expect, test } from 'vitest';
 
 import { reconcile } from '../kernel/reconcile.ts';
-import { renderOps } from '../kernel/render-ip.ts';
 import { renderNftTable } from '../nft/render-nft.ts';
 import { NODE_INDEX_MAX } from '../state/naming.ts';
-import type { PlanInput } from '../state/plan-input.ts';
+import {
+  comparablePlan,
+  describeObjects,
+  planNetworks,
+  plannerOfInputs,
+  type CompleteInput,
+} from '../testing/plan-networks.ts';
 import {
   SAMPLE_CLUSTER,
   SAMPLE_INPUT,
@@ -12,33 +17,36 @@ import {
   sampleEndpoint,
   sampleNetwork,
 } from '../testing/sample-cluster.ts';
-import { overlayMtu, planNetworks } from './plan.ts';
+import { overlayMtu } from './plan.ts';
 
-const cluster = (change: Partial<typeof SAMPLE_CLUSTER>): PlanInput => ({
+const cluster = (change: Partial<typeof SAMPLE_CLUSTER>): CompleteInput => ({
   ...SAMPLE_INPUT,
   cluster: { ...SAMPLE_CLUSTER, ...change },
 });
 
-const chain = (input: PlanInput, name: string): readonly string[] | undefined =>
+const chain = (input: CompleteInput, name: string): readonly string[] | undefined =>
   planNetworks(input).nft.chains.get(name)?.rules;
 
+/** Returns the backends of the mesh port, and checks that the chain uses them all. */
+function meshTargets(input: CompleteInput): string[] {
+  const { sets } = planNetworks(input).nft;
+  const found = [...(sets.get('mesh_targets')?.elements ?? [])];
+  expect(found.map(([key]) => key)).toEqual(found.map((_, index) => `tcp . 8080 . ${String(index)}`));
+  expect(sets.get('mesh_ports')?.elements.get('tcp . 8080')).toBe(`goto mesh_of_${String(found.length)}`);
+  return found.map(([, target]) => target);
+}
+
+const withOlderNft = (input: CompleteInput): CompleteInput => ({
+  ...input,
+  host: { ...input.host, hasNumberedMaps: false },
+});
+
 describe('the plan of a host in a cluster', () => {
-  test('matches the golden file for iproute2', async () => {
+  test('matches the golden file of kernel objects', async () => {
     const plan = planNetworks(SAMPLE_INPUT);
     expect(plan.problems).toEqual([]);
-    const found = new Map(
-      [...plan.kernel].filter(([, object]) => object.kind === 'link' && object.type === 'veth'),
-    );
-    const rendered = renderOps(reconcile(plan.kernel, found).additions);
-    const text = [
-      '# ip -batch',
-      ...rendered.ip.lines,
-      '# bridge -batch',
-      ...rendered.bridge.lines,
-      '# /proc/sys/net',
-      ...rendered.sysctls.map(({ path, value }) => `${path} = ${value}`),
-    ];
-    await expect(`${text.join('\n')}\n`).toMatchFileSnapshot('./testdata/plan-ip.txt');
+    const text = describeObjects(plan.kernel);
+    await expect(`${text.join('\n')}\n`).toMatchFileSnapshot('./testdata/plan-kernel.txt');
   });
 
   test('matches the golden file for nft', async () => {
@@ -78,9 +86,9 @@ describe('the plan of a host in a cluster', () => {
 
   test('ignores a lost node whose address this host has now', () => {
     const lost = { nodeId: 'n0', hostname: 'n1', addr: '10.88.0.1', isReady: false };
-    expect(planNetworks(cluster({ peers: [lost, ...SAMPLE_CLUSTER.peers] }))).toEqual(
-      planNetworks(SAMPLE_INPUT),
-    );
+    const plans = [cluster({ peers: [lost, ...SAMPLE_CLUSTER.peers] }), SAMPLE_INPUT];
+    const [withLost, without] = plans.map((input) => comparablePlan(plannerOfInputs()(input)));
+    expect(withLost).toBe(without);
   });
 
   test('builds ingress without containers, and no other network', () => {
@@ -103,12 +111,12 @@ describe('the plan of a host in a cluster', () => {
     const { cluster: _cluster, ...alone } = SAMPLE_INPUT;
     const plan = planNetworks(alone);
     expect([...plan.kernel.keys()].some((key) => key.startsWith('rule') || key.includes('skx'))).toBe(false);
-    expect(plan.nft.chains.has('mesh_tcp_8080')).toBe(false);
+    expect(plan.nft.sets.get('mesh_ports')?.elements.size).toBe(0);
   });
 });
 
 /** Returns the backends of the service's VIP, and checks that every value of `numgen` maps to one. */
-function targets(input: PlanInput): string[] {
+function targets(input: CompleteInput): string[] {
   const { sets, chains } = planNetworks(input).nft;
   const found = [...(sets.get('service_targets')?.elements ?? [])];
   expect(found.map(([key]) => key)).toEqual(found.map((_, index) => `10.0.1.2 . ${String(index)}`));
@@ -145,9 +153,7 @@ describe('serving endpoints', () => {
       container.containerId === 'c1' ? { ...container, isRunning: false } : container,
     );
     expect(targets({ ...SAMPLE_INPUT, containers })).toEqual(['10.0.1.12', '10.0.1.13']);
-    expect(chain({ ...SAMPLE_INPUT, containers }, 'mesh_tcp_8080')).toEqual([
-      'meta l4proto tcp dnat to 10.0.0.12 : 80',
-    ]);
+    expect(meshTargets({ ...SAMPLE_INPUT, containers })).toEqual(['10.0.0.12 . 80']);
   });
 
   test('on hosts that are not ready are used only when there are no others', () => {
@@ -158,9 +164,13 @@ describe('serving endpoints', () => {
   });
 
   test('of the routing mesh are the local ones, or all for an evenly balanced port', () => {
-    expect(chain(SAMPLE_INPUT, 'mesh_tcp_8080')).toEqual(['meta l4proto tcp dnat to 10.0.0.11 : 80']);
+    expect(meshTargets(SAMPLE_INPUT)).toEqual(['10.0.0.11 . 80']);
+    expect(chain(withOlderNft(SAMPLE_INPUT), 'mesh_tcp_8080')).toEqual([
+      'meta l4proto tcp dnat to 10.0.0.11 : 80',
+    ]);
     const services = SAMPLE_CLUSTER.services.map((service) => ({ ...service, evenPorts: [8080] }));
-    expect(chain(cluster({ services }), 'mesh_tcp_8080')).toEqual([
+    expect(meshTargets(cluster({ services }))).toEqual(['10.0.0.11 . 80', '10.0.0.12 . 80']);
+    expect(chain(withOlderNft(cluster({ services })), 'mesh_tcp_8080')).toEqual([
       'meta l4proto tcp dnat to numgen random mod 2 map { 0 : 10.0.0.11, 1 : 10.0.0.12 } : 80',
     ]);
   });
@@ -175,7 +185,7 @@ describe('invalid input', () => {
   test('skips and reports a mesh port that a host process holds', () => {
     const host = { ...SAMPLE_INPUT.host, heldPorts: new Set(['tcp/8080']) };
     const plan = planNetworks({ ...SAMPLE_INPUT, host });
-    expect(plan.nft.chains.has('mesh_tcp_8080')).toBe(false);
+    expect(plan.nft.sets.get('mesh_ports')?.elements.size).toBe(0);
     expect(plan.problems).toEqual([expect.stringContaining('port 8080/tcp of service web is in use')]);
   });
 
@@ -237,8 +247,26 @@ test('a mesh port leads to the target port of each task, and skips tasks that do
     address: `10.0.0.5${index}`,
     targets: { 'tcp/8080': { port, isFallback: port === 83 } },
   }));
-  expect(planNetworks(cluster({ endpoints: tasks })).nft.chains.get('mesh_tcp_8080')?.rules).toEqual([
+  expect(meshTargets(cluster({ endpoints: tasks }))).toEqual([
+    '10.0.0.50 . 81',
+    '10.0.0.51 . 82',
+    '10.0.0.52 . 82',
+  ]);
+  expect(chain(withOlderNft(cluster({ endpoints: tasks })), 'mesh_tcp_8080')).toEqual([
     'meta l4proto tcp numgen random mod 3 { 0 } dnat to 10.0.0.50 : 81',
     'meta l4proto tcp dnat to numgen random mod 2 map { 0 : 10.0.0.51, 1 : 10.0.0.52 } : 82',
+  ]);
+});
+
+test('a mesh port with more tasks than the fixed chains cover has its own chain', () => {
+  const endpoints = Array.from({ length: 17 }, (_, index) =>
+    sampleEndpoint(`t${index}`, 'n2', 'ingress', `10.0.0.${50 + index}`),
+  );
+  const input = cluster({ endpoints });
+  expect(planNetworks(input).nft.sets.get('mesh_ports')?.elements.get('tcp . 8080')).toBe(
+    'goto mesh_tcp_8080',
+  );
+  expect(chain(input, 'mesh_tcp_8080')).toEqual([
+    expect.stringContaining('numgen random mod 17 map { 0 : 10.0.0.50,'),
   ]);
 });

@@ -1,9 +1,11 @@
 /** Finds the ports on which the host's own daemons listen. */
+import { readdirSync, readlinkSync } from 'node:fs';
 import { open, readFile, readlink, realpath } from 'node:fs/promises';
 
 import { parseIp } from '@skep/kernel';
 
 import { runChecked } from '../kernel/checked-child.ts';
+import { listTcpListeners } from '../kernel/socket-diag.ts';
 
 export interface ListenAddress {
   readonly protocol: string;
@@ -23,30 +25,68 @@ interface ListeningSocket extends ListenAddress {
 
 const TCP_LISTEN = '0A';
 
-/** Returns a text that changes when a TCP listener, or a socket on one of `udpPorts`, opens or closes. It is cheap to poll. */
-export async function listenerFingerprint(udpPorts: ReadonlySet<number>): Promise<string> {
-  const sockets: string[] = [];
-  for (const table of ['tcp', 'tcp6', ...(udpPorts.size > 0 ? ['udp', 'udp6'] : [])]) {
-    const isTcp = table.startsWith('tcp');
-    // A kernel without IPv6 lacks its tables.
-    const file = await open(`/proc/net/${table}`).catch(() => undefined);
+/** Whether each TCP listener of the last poll, by inode, belongs to this process. */
+let isOwnByInode = new Map<number, boolean>();
+
+/** Leaves out our own listeners, because every node holds one for each published port. */
+function foreignTcpListeners(): string[] | undefined {
+  const listeners = listTcpListeners();
+  if (listeners?.some(({ inode }) => !isOwnByInode.has(inode)) === true) {
+    const own = ownDescriptors();
+    isOwnByInode = new Map(listeners.map(({ inode }) => [inode, own.has(`socket:[${String(inode)}]`)]));
+  }
+  return listeners?.flatMap(({ port, inode }) =>
+    isOwnByInode.get(inode) === true ? [] : `${String(port)} ${String(inode)}`,
+  );
+}
+
+function ownDescriptors(): Set<string> {
+  const targets = new Set<string>();
+  for (const name of readdirSync('/proc/self/fd')) {
     try {
-      for await (const line of file?.readLines() ?? []) {
-        const [row, local = '', , state, ...rest] = line.trim().split(/\s+/);
-        if (isTcp && row !== 'sl' && state !== TCP_LISTEN) {
-          // The kernel lists the listeners first. Any number of connections may follow.
-          break;
-        }
-        if (isTcp || udpPorts.has(Number.parseInt(local.slice(-4), 16))) {
-          const inode = rest[5] ?? '';
-          sockets.push(`${local} ${inode}`);
-        }
-      }
-    } finally {
-      await file?.close();
+      targets.add(readlinkSync(`/proc/self/fd/${name}`));
+    } catch {
+      // It was closed in the meantime.
     }
   }
-  return sockets.join();
+  return targets;
+}
+
+/**
+ * Returns a text that changes when a TCP listener of another process, or a socket on one of `udpPorts`, opens or closes. It
+ * is cheap to poll.
+ */
+export async function listenerFingerprint(udpPorts: ReadonlySet<number>): Promise<string> {
+  const tcp = foreignTcpListeners();
+  const tables = [
+    ...(tcp === undefined ? ['tcp', 'tcp6'] : []),
+    ...(udpPorts.size > 0 ? ['udp', 'udp6'] : []),
+  ];
+  const others = await Promise.all(tables.map((table) => readSocketTable(table, udpPorts)));
+  return [...(tcp ?? []), ...others.flat()].join();
+}
+
+async function readSocketTable(table: string, udpPorts: ReadonlySet<number>): Promise<string[]> {
+  const sockets: string[] = [];
+  const isTcp = table.startsWith('tcp');
+  // A kernel without IPv6 lacks its tables.
+  const file = await open(`/proc/net/${table}`).catch(() => undefined);
+  try {
+    for await (const line of file?.readLines() ?? []) {
+      const [row, local = '', , state, ...rest] = line.trim().split(/\s+/);
+      if (isTcp && row !== 'sl' && state !== TCP_LISTEN) {
+        // The kernel lists the listeners first. Any number of connections may follow.
+        break;
+      }
+      if (isTcp || udpPorts.has(Number.parseInt(local.slice(-4), 16))) {
+        const inode = rest[5] ?? '';
+        sockets.push(`${local} ${inode}`);
+      }
+    }
+  } finally {
+    await file?.close();
+  }
+  return sockets;
 }
 
 /** Parses the output of `ss -Hlntup`. */

@@ -13,16 +13,33 @@ export class PublishedPorts {
   readonly host: HostPorts;
   readonly mesh: MeshPorts;
   onConflicts: ((conflicts: PortConflicts) => void) | undefined;
+  #last: { readonly desired: PlanInput; readonly result: PlanInput } | undefined;
 
-  constructor(options: ReservedPortsOptions, reconcile: () => Promise<void>) {
+  constructor(options: ReservedPortsOptions, runPass: () => Promise<void>) {
+    const reconcile = (): Promise<void> => {
+      this.invalidate();
+      return runPass();
+    };
     // A failed pass logs its error and is retried.
     this.reserved = new ReservedPorts(options, () => void reconcile().catch(() => undefined));
     this.host = new HostPorts(this.reserved);
     this.mesh = new MeshPorts(this.host, reconcile);
   }
 
-  /** Binds the available ports, and returns the input without the others. */
-  apply(desired: PlanInput, meshPorts: ReadonlySet<string>): PlanInput {
+  /** Makes the next pass check the ports, even if its input is the same. */
+  invalidate(): void {
+    this.#last = undefined;
+  }
+
+  /** Binds the available ports, and returns the input without the others. The same input gives the same object. */
+  apply(desired: PlanInput, meshPorts: () => ReadonlySet<string>): PlanInput {
+    if (this.#last?.desired !== desired) {
+      this.#last = { desired, result: this.#bind(desired, meshPorts()) };
+    }
+    return this.#last.result;
+  }
+
+  #bind(desired: PlanInput, meshPorts: ReadonlySet<string>): PlanInput {
     this.host.enforcePolicy();
     const heldPorts = this.mesh.reserve(meshPorts);
     const conflicts = { inUse: new Set<string>(), reserved: new Set<string>() };

@@ -1,4 +1,5 @@
-import { resolvesWithin } from '@skep/io/timers';
+import { pollTimers, resolvesWithin } from '@skep/io/timers';
+import { every } from '@skep/kernel';
 import { clusterReservedPorts, type ReservedPort } from '@skep/model/reserved-ports';
 import { WirePortSettings } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -62,7 +63,7 @@ export class ReservedPorts implements PortPolicy {
   #sshQueryDueAtMs = 0;
   #sshQuery: Promise<void> | undefined;
   readonly #failing = new Set<string>();
-  #timer: NodeJS.Timeout | undefined;
+  #stopPolling: (() => void) | undefined;
 
   /** `onChange` is called when the ports of the host's daemons have changed. */
   constructor(options: ReservedPortsOptions, onChange: () => void, host: typeof HOST = HOST) {
@@ -84,7 +85,7 @@ export class ReservedPorts implements PortPolicy {
     }
     await this.#scans.run();
     await resolvesWithin(Promise.resolve(this.#sshQuery), SSH_CONFIG_WAIT_MS);
-    this.#timer = setInterval(() => this.#scanSoon(), POLL_MS).unref();
+    this.#stopPolling = every(pollTimers, POLL_MS, () => this.#scanSoon());
   }
 
   list(): ReservedPort[] {
@@ -110,7 +111,7 @@ export class ReservedPorts implements PortPolicy {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#stopPolling?.();
     await this.#scans.close();
   }
 

@@ -7,7 +7,7 @@ import type { Logger } from 'pino';
 
 import { usablePeers } from '../state/active-overlays.ts';
 import { DEFAULT_NAMING, nodeMac, vxlanName } from '../state/naming.ts';
-import type { ClusterNetworkState } from '../state/state.ts';
+import type { ClusterTopology } from '../state/state.ts';
 import { PeerPings } from './peer-pings.ts';
 import { HEARD, SMALL_BYTES, encodeProbe } from './probe-frame.ts';
 import { ProbeRounds } from './probe-rounds.ts';
@@ -29,7 +29,7 @@ interface ProbePorts {
 export class DataPathProbe {
   readonly pings: PeerPings;
   readonly #ports: ProbePorts;
-  #cluster: Pick<ClusterNetworkState, 'self' | 'peers'> | undefined;
+  #cluster: Pick<ClusterTopology, 'self' | 'peers'> | undefined;
   #target: { readonly device: string; readonly addr: string; readonly rounds: ProbeRounds } | undefined;
   #send: ((report: AgentMessage) => void) | undefined;
   #reported: { readonly result: DataPathResult | undefined; ageTicks: number } | undefined;
@@ -47,7 +47,7 @@ export class DataPathProbe {
   }
 
   /** Starts probing, or updates the peers. Nodes that are not ready are left out: they are reported as down. */
-  follow(cluster: ClusterNetworkState): void {
+  follow(cluster: ClusterTopology): void {
     const { nodeId, dataPathAddr: addr } = cluster.self;
     const ingress = cluster.networks.find(({ isIngress }) => isIngress);
     const device = ingress && vxlanName(DEFAULT_NAMING, ingress.vni);

@@ -2,7 +2,8 @@ import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
 
 import type { FastPath } from '../fastpath/fast-path.ts';
-import { planNetworks } from '../plan/plan.ts';
+import { Ledger } from '../state/ledger.ts';
+import { planNetworks } from '../testing/plan-networks.ts';
 import { SAMPLE_INPUT } from '../testing/sample-cluster.ts';
 import { KernelReconciler } from './kernel-reconciler.ts';
 
@@ -27,7 +28,7 @@ vi.mock('../firewall/firewalls.ts', () => ({
 test('observes the kernel once a minute, however many passes run in between', async () => {
   vi.useFakeTimers();
   const onObserved = vi.fn<() => void>();
-  const plan = { ...planNetworks(SAMPLE_INPUT), kernel: new Map() };
+  const plan = { ...planNetworks(SAMPLE_INPUT), kernel: new Ledger<never>() };
   const reconciler = new KernelReconciler({
     naming: SAMPLE_INPUT.naming,
     logger: pino({ level: 'silent' }),

@@ -6,19 +6,20 @@ import type { NetworkEncryption } from '../encryption/network-encryption.ts';
 import { enableReceiveBatching } from '../encryption/receive-batching.ts';
 import type { FastPath } from '../fastpath/fast-path.ts';
 import { Firewalls } from '../firewall/firewalls.ts';
-import { applyKernelOps } from '../kernel/apply.ts';
+import { KernelWriter } from '../kernel/apply.ts';
 import type { FailedOp } from '../kernel/apply.ts';
 import { isDockerMeshEvent } from '../kernel/docker-engine.ts';
-import { deviceOf } from '../kernel/kernel-object.ts';
-import type { KernelObject, KernelState } from '../kernel/kernel-object.ts';
+import { KernelCache } from '../kernel/kernel-cache.ts';
+import type { KernelObject } from '../kernel/kernel-object.ts';
 import { NetlinkMonitor } from '../kernel/netlink-monitor.ts';
 import type { NetlinkEvents } from '../kernel/netlink-monitor.ts';
 import { observeKernel } from '../kernel/observe.ts';
 import type { Observation } from '../kernel/observe.ts';
-import { applyOps, reconcile } from '../kernel/reconcile.ts';
+import { reconcile } from '../kernel/reconcile.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 import type { Naming } from '../state/naming.ts';
 import { NftTables } from './nft-tables.ts';
+import { VipTimeouts } from './vip-timeouts.ts';
 
 export interface KernelReconcilerOptions {
   readonly naming: Naming;
@@ -39,35 +40,37 @@ export interface ReconcilerStats {
   problems: readonly string[];
 }
 
-type Change = (state: KernelState) => KernelState;
+type Change = (cache: KernelCache) => void;
 
 /** Backoff after a failed pass. Each retry observes the kernel again. */
 const RETRY_MS = [250, 1000, 4000, 15_000] as const;
 /** Interval of the periodic resync, which repairs changes by other programs. */
 const RESYNC_INTERVAL_MS = 60_000;
-/** How often netlink notifications are polled, and the minimum interval between the resyncs that they trigger. */
-const POLL_INTERVAL_MS = 250;
+/** How long netlink notifications collect before they are read, and the minimum interval between the resyncs that they trigger. */
+const POLL_DELAY_MS = 250;
 const DRIFT_RESYNC_MS = 500;
 /** The minimum interval after lost notifications. A host may change thousands of unrelated routes a second. */
 const OVERRUN_RESYNC_MS = 10_000;
 
 /**
  * Reconciles the kernel with the plan. Passes run one at a time, and requests that arrive during a pass share the next
- * one, so a burst of containers costs only a few child processes.
+ * one. A pass compares only what has changed since the previous one.
  */
 export class KernelReconciler {
   readonly stats: ReconcilerStats = { passes: 0, problems: [] };
   readonly #options: KernelReconcilerOptions;
-  /** Cache of the kernel's state. */
-  #observed: KernelState | undefined;
+  readonly #kernel = new KernelWriter();
+  #observed: KernelCache | undefined;
   #mustObserve = true;
   /** Changes recorded during an observation, whose result may predate them. */
   #concurrentChanges: Change[] | undefined;
   readonly #nft: NftTables;
   readonly #firewalls: Firewalls;
+  readonly #vipTimeouts: VipTimeouts;
   #retries = 0;
   #timer: NodeJS.Timeout | undefined;
   #watch: NetlinkMonitor | undefined;
+  #isWatching = false;
   #pollTimer: NodeJS.Timeout | undefined;
   /** Whether another program has changed our objects since the last resync. */
   #hasDrift = false;
@@ -78,8 +81,9 @@ export class KernelReconciler {
 
   constructor(options: KernelReconcilerOptions) {
     this.#options = options;
-    this.#nft = new NftTables(options.naming.nftTable);
+    this.#nft = new NftTables(options.naming.nftTable, this.#kernel);
     this.#firewalls = new Firewalls(options.naming, options.logger, options.encryption.port);
+    this.#vipTimeouts = new VipTimeouts(options.naming, options.logger);
   }
 
   /** Resolves when a pass that started after this call has applied the plan. Rejects if that pass fails. */
@@ -89,21 +93,22 @@ export class KernelReconciler {
 
   /** Records objects that were created outside a pass. */
   recordCreated(objects: readonly KernelObject[]): void {
-    this.#change((state) => withObjects(state, objects));
+    this.#change((cache) => cache.record(objects));
   }
 
   /** Forgets devices that the kernel deletes with the namespace of their peer. */
   forgetDevices(names: ReadonlySet<string>): void {
-    this.#change((state) => withoutDevices(state, names));
+    this.#change((cache) => cache.forgetDevices(names));
   }
 
   /** Stops reconciling and waits for the running pass. */
   async close(): Promise<void> {
     clearTimeout(this.#timer);
-    clearInterval(this.#pollTimer);
+    clearTimeout(this.#pollTimer);
     this.#watch?.close();
     this.#watch = undefined;
     await this.#passes.close();
+    this.#kernel.close();
   }
 
   /** Removes all our objects from the kernel. Call after {@link close}. */
@@ -114,7 +119,9 @@ export class KernelReconciler {
     this.#firewalls.setChains(chains);
     await this.#firewalls.removeAll();
     await this.#nft.removeAll();
-    const failures = await applyKernelOps(reconcile(new Map(), kernel).removals);
+    const failures = await this.#kernel
+      .apply(reconcile(new Map(), kernel).removals)
+      .finally(() => this.#kernel.close());
     if (failures.length > 0) {
       throw failureOf(failures);
     }
@@ -132,17 +139,15 @@ export class KernelReconciler {
         plan = this.#options.plan();
       }
       const observed = this.#observed;
-      const ops = reconcile(plan.kernel, observed);
+      const ops = observed.reconcile(plan.kernel.values, plan.kernel.takeChanges().keys());
       // First, because the VXLAN devices of encrypted networks need the tunnel's namespace.
       await this.#options.encryption.apply(plan.tunnel);
-      const failures = await applyKernelOps(ops.additions);
+      const failures = await this.#kernel.apply(ops.additions);
       enableReceiveBatching(ops.additions, logger);
       const isNewTable = (await this.#nft.apply(plan)) === 'replaced';
       await this.#firewalls.apply(plan);
-      failures.push(...(await applyKernelOps(ops.removals)));
+      failures.push(...(await this.#kernel.apply(ops.removals)));
       void fastPath.attach(ops.additions);
-      const current = this.#observed;
-      this.#observed = applyOps(current, [...ops.additions, ...ops.removals]);
       if (ops.lostVeths.length > 0) {
         logger.error({ devices: ops.lostVeths }, 'container interfaces are missing');
       }
@@ -153,7 +158,7 @@ export class KernelReconciler {
       ];
       // Ignore failures on devices that were deleted in the meantime.
       const real = failures.filter(
-        (failure) => failure.device === undefined || hasDevice(current, failure.device),
+        (failure) => failure.device === undefined || observed.objects.has(`link ${failure.device}`),
       );
       if (real.length > 0) {
         throw failureOf(real);
@@ -164,6 +169,9 @@ export class KernelReconciler {
       }
       this.#retries = 0;
       this.#options.onReconciled(plan, isNewTable);
+      if (fastPath.isInUse) {
+        await this.#vipTimeouts.apply();
+      }
     } catch (error) {
       this.stats.problems = [...plan.problems, errorMessage(error)];
       logger.warn({ err: error, retries: this.#retries }, 'failed to apply the network configuration');
@@ -179,15 +187,18 @@ export class KernelReconciler {
     }
   }
 
-  async #observe(plan: NetworkPlan): Promise<KernelState> {
+  async #observe(plan: NetworkPlan): Promise<KernelCache> {
     const changes: Change[] = [];
     this.#concurrentChanges = changes;
     try {
-      const observation = await observeKernel(this.#options.naming, plan.kernel);
+      const observation = await observeKernel(this.#options.naming, plan.kernel.values);
       this.#nft.setPresent(observation.chains);
       this.#firewalls.setChains(observation.chains);
+      this.#vipTimeouts.setChains(observation.chains);
       this.#options.onObserved(observation);
-      return changes.reduce((state, change) => change(state), observation.kernel);
+      const cache = new KernelCache(observation.kernel);
+      changes.forEach((change) => change(cache));
+      return cache;
     } finally {
       this.#concurrentChanges = undefined;
     }
@@ -196,7 +207,7 @@ export class KernelReconciler {
   #change(change: Change): void {
     this.#concurrentChanges?.push(change);
     if (this.#observed !== undefined) {
-      this.#observed = change(this.#observed);
+      change(this.#observed);
     }
   }
 
@@ -213,25 +224,35 @@ export class KernelReconciler {
 
   /** Subscribes to netlink notifications, so that deleted objects are restored before the next periodic resync. */
   #startWatching(): void {
-    if (this.#pollTimer !== undefined) {
+    if (this.#isWatching) {
       return;
     }
+    this.#isWatching = true;
     try {
-      this.#watch = new NetlinkMonitor();
+      this.#watch = new NetlinkMonitor(() => this.#pollSoon());
+      this.#pollSoon();
     } catch (err) {
       this.#options.logger.warn(
         { err },
         'failed to subscribe to kernel network events; polling once a minute instead',
       );
     }
-    this.#pollTimer = setInterval(() => {
+  }
+
+  #pollSoon(): void {
+    this.#pollTimer ??= setTimeout(() => {
+      this.#pollTimer = undefined;
       this.#pollEvents();
-    }, POLL_INTERVAL_MS).unref();
+    }, POLL_DELAY_MS).unref();
   }
 
   #pollEvents(): void {
+    if (this.#watch === undefined || this.#passes.isClosed) {
+      return;
+    }
     // A running pass causes notifications itself. They are evaluated once its result is known.
-    if (this.#watch === undefined || this.#passes.isRunning || this.#passes.isClosed) {
+    if (this.#passes.isRunning) {
+      this.#pollSoon();
       return;
     }
     const events = this.#watch.read();
@@ -247,13 +268,15 @@ export class KernelReconciler {
       this.#hasLostEvents = false;
       this.#resyncedAtMs = nowMs;
       void this.#resync();
+    } else if (this.#hasDrift || this.#hasLostEvents) {
+      this.#pollSoon();
     }
   }
 
   #isDrift({ removed, tables }: NetlinkEvents): boolean {
     return (
       this.#nft.noteRemovals(tables) ||
-      removed.some((key) => this.#observed?.has(key)) ||
+      removed.some((key) => this.#observed?.objects.has(key)) ||
       tables.some(isDockerMeshEvent) ||
       this.#firewalls.isAffectedBy(tables)
     );
@@ -271,26 +294,6 @@ export class KernelReconciler {
       // The pass has logged the error and scheduled a retry.
     }
   }
-}
-
-function withoutDevices(observed: KernelState, names: ReadonlySet<string>): KernelState {
-  return new Map(
-    [...observed].filter(([, object]) => {
-      const device = deviceOf(object);
-      return device === undefined || !names.has(device);
-    }),
-  );
-}
-
-function hasDevice(state: KernelState, device: string): boolean {
-  return state.has(`link ${device}`);
-}
-
-function withObjects(observed: KernelState, objects: readonly KernelObject[]): KernelState {
-  return applyOps(
-    observed,
-    objects.map((object) => ({ type: 'add', object })),
-  );
 }
 
 function failureOf(failures: readonly FailedOp[]): SwarmError {

@@ -1,23 +1,32 @@
-import { applyNft } from '../kernel/apply.ts';
+import { applyNft, type KernelWriter } from '../kernel/apply.ts';
 import type { NftEvent } from '../kernel/notifications.ts';
 import { observeNftTable } from '../kernel/observe.ts';
+import { elementTransaction } from '../nft/element-messages.ts';
+import type { NftLedger } from '../nft/nft-ledger.ts';
 import { withoutDeniedSets } from '../nft/parse-denials.ts';
 import { tableNames } from '../nft/parse-nft.ts';
 import { ourTables, renderNftDelta, renderNftRemoval, renderNftTable } from '../nft/render-nft.ts';
-import type { NftModel, OurTables } from '../nft/render-nft.ts';
+import type { NftDelta, NftModel, OurTables } from '../nft/render-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 
 type Plan = Pick<NetworkPlan, 'nft' | 'nft6' | 'policy' | 'isCached'>;
 
+interface TableChanges {
+  readonly deltas: ReadonlyMap<string, NftDelta>;
+  readonly replacements: ReadonlyMap<string, string>;
+}
+
 /** Our nftables tables: one for IPv4, and the others while they are needed. All change in one transaction. */
 export class NftTables {
   readonly #names: OurTables;
-  /** The model last applied to each table, and its listing once observed. */
+  readonly #kernel: Pick<KernelWriter, 'commit'>;
+  /** The tables that match their model, each with its listing once that is observed. */
   #applied = new Map<string, { readonly model: NftModel; listing?: string }>();
   /** The tables that existed at the last observation. */
   #present: ReadonlySet<string> = new Set();
 
-  constructor(name: string) {
+  constructor(name: string, kernel: Pick<KernelWriter, 'commit'>) {
+    this.#kernel = kernel;
     this.#names = ourTables(name);
   }
 
@@ -65,31 +74,56 @@ export class NftTables {
   }
 
   /** Returns the tables to change. One without a model is removed. */
-  #desired({ nft, nft6, policy, isCached }: Plan): Map<string, NftModel | undefined> {
+  #desired({ nft, nft6, policy, isCached }: Plan): Map<string, NftLedger | undefined> {
     const { ipv4, ipv6, inet, bridge } = this.#names;
-    const desired = new Map<string, NftModel | undefined>().set(ipv4, nft).set(ipv6, nft6);
+    const desired = new Map<string, NftLedger | undefined>().set(ipv4, nft).set(ipv6, nft6);
     // The saved state can be older than the rules in the kernel. It could reopen a path, or reset an allowed connection.
     const isKept = isCached === true && this.#present.has(inet) && !this.#applied.has(inet);
     return isKept ? desired : desired.set(inet, policy?.inet).set(bridge, policy?.bridge);
   }
 
+  /** Takes the models' changes. A table is replaced, by an `nft` script, if it may differ from its model's last state. */
+  #takeChanges(desired: ReadonlyMap<string, NftLedger | undefined>): TableChanges {
+    const deltas = new Map<string, NftDelta>();
+    const replacements = new Map<string, string>();
+    for (const [table, model] of desired) {
+      const delta = model?.takeDelta();
+      if (model === undefined) {
+        if (this.#applied.has(table) || this.#present.has(table)) {
+          replacements.set(table, renderNftRemoval(table));
+        }
+      } else if (delta === undefined || !this.#applied.has(table)) {
+        replacements.set(table, renderNftTable(table, model));
+      } else if (delta.sets.length + delta.chains.length > 0) {
+        deltas.set(table, delta);
+      }
+    }
+    return { deltas, replacements };
+  }
+
   async #commit(plan: Plan): Promise<void> {
     const desired = this.#desired(plan);
-    const transaction = [...desired].map(([table, model]) => this.#transaction(table, model)).join('');
-    if (transaction === '') {
+    const { deltas, replacements } = this.#takeChanges(desired);
+    if (deltas.size + replacements.size === 0) {
       return;
     }
     const before = this.#applied;
     this.invalidate();
-    await applyNft(transaction);
+    const messages = replacements.size === 0 ? elementTransaction(deltas) : undefined;
+    if (messages === undefined) {
+      const changes = [...deltas].map(([table, delta]) => renderNftDelta(table, delta));
+      await applyNft([...replacements.values(), ...changes].join(''));
+    } else {
+      await this.#kernel.commit(messages);
+    }
     const present = new Set(this.#present);
     for (const [table, model] of desired) {
       if (model === undefined) {
         present.delete(table);
       } else {
-        const old = before.get(table);
+        const isChanged = deltas.has(table) || replacements.has(table);
         present.add(table);
-        this.#applied.set(table, old?.model === model ? old : { model });
+        this.#applied.set(table, (isChanged ? undefined : before.get(table)) ?? { model });
       }
     }
     this.#present = present;
@@ -121,13 +155,5 @@ export class NftTables {
       (table) => table === this.#names.ipv4 || this.#present.has(table),
     );
     await applyNft(tables.map(renderNftRemoval).join(''));
-  }
-
-  #transaction(table: string, model: NftModel | undefined): string {
-    const applied = this.#applied.get(table);
-    if (model === undefined) {
-      return applied !== undefined || this.#present.has(table) ? renderNftRemoval(table) : '';
-    }
-    return applied === undefined ? renderNftTable(table, model) : renderNftDelta(table, applied.model, model);
   }
 }

@@ -1,56 +1,60 @@
-import { containsIp, parseIp, parsePrefix } from '@skep/kernel';
+import { containsIp, parseIp, parsePrefix, type IpFamily } from '@skep/kernel';
+import { dualStackOf } from '@skep/model';
 import type { WireEndpoint, WireNetwork, WirePeer } from '@skep/wire';
 
+import { overlayPools } from './ipv6-overlays.ts';
 import { overlayGroup, vxlanName } from './naming.ts';
 import type { PlanInput } from './plan-input.ts';
-import type { ClusterNetworkState, LocalAttachment } from './state.ts';
+import type { ClusterTopology } from './state.ts';
 
-type Ipv4Attachment = LocalAttachment & { readonly address: string };
-
-/** An overlay network that is set up on this host, with validated subnets and endpoints. */
+/** One address family of an overlay network that is set up on this host. */
 export interface ActiveOverlay {
+  readonly family: IpFamily;
   readonly network: WireNetwork;
   readonly device: string;
   readonly group: number;
+  /** Only the valid ones. */
   readonly subnets: readonly { readonly subnet: string; readonly gateway: string }[];
-  readonly endpoints: readonly WireEndpoint[];
-  readonly attachments: readonly Ipv4Attachment[];
+  /** Returns this family's form of an allocated IPv4 address, or undefined if the address is not in the network. */
+  readonly addressOf: (ipv4: string) => string | undefined;
 }
 
 /**
- * Returns the networks to set up: those with a local container, and ingress, which the routing mesh needs on every
- * host.
+ * Returns the IPv4 side of the networks to set up, by ID: those with a local container, and ingress, which the routing
+ * mesh needs on every host.
  */
-export function activeOverlays(input: PlanInput, problems: string[]): ActiveOverlay[] {
-  if (input.cluster === undefined) {
-    return [];
+export function activeOverlays(
+  { cluster, containers, naming }: PlanInput,
+  problems: string[],
+): ActiveOverlay[] {
+  const joined = new Set<string>();
+  for (const { attachments } of containers) {
+    attachments.forEach(({ networkId, address }) => address !== undefined && joined.add(networkId));
   }
-  const attachments = Map.groupBy(
-    input.containers
-      .flatMap((container) => container.attachments)
-      .filter((attachment): attachment is Ipv4Attachment => attachment.address !== undefined),
-    (attachment) => attachment.networkId,
-  );
-  const endpoints = Map.groupBy(input.cluster.endpoints, (endpoint) => endpoint.networkId);
-  const active: ActiveOverlay[] = [];
-  for (const network of [...input.cluster.networks].sort((a, b) => (a.id < b.id ? -1 : 1))) {
-    const local = attachments.get(network.id) ?? [];
-    if (!network.isIngress && local.length === 0) {
-      continue;
-    }
-    const subnets = validSubnets(network, problems);
-    if (subnets.length > 0) {
-      active.push({
-        network,
-        device: vxlanName(input.naming, network.vni),
-        group: overlayGroup(input.naming, network.vni),
-        subnets,
-        endpoints: endpointsWithin(endpoints.get(network.id) ?? [], subnets),
-        attachments: local,
-      });
-    }
+  return (cluster?.networks ?? [])
+    .filter(({ id, isIngress }) => isIngress || joined.has(id))
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+    .flatMap((network): ActiveOverlay[] => {
+      const subnets = validSubnets(network, problems);
+      const prefixes = subnets.flatMap(({ subnet }) => parsePrefix(subnet) ?? []);
+      const addressOf = (ipv4: string): string | undefined => {
+        const address = parseIp(ipv4);
+        return address !== undefined && prefixes.some((one) => containsIp(one, address)) ? ipv4 : undefined;
+      };
+      const [device, group] = [vxlanName(naming, network.vni), overlayGroup(naming, network.vni)];
+      return subnets.length === 0 ? [] : [{ family: 4, network, device, group, subnets, addressOf }];
+    });
+}
+
+/** Returns the IPv6 side of a dual-stack network. */
+export function ipv6Overlay(overlay: ActiveOverlay): ActiveOverlay | undefined {
+  const { ipv6 } = overlay.network;
+  const mapping = ipv6 && dualStackOf(overlayPools(overlay.network));
+  if (ipv6 === undefined || mapping === undefined) {
+    return undefined;
   }
-  return active;
+  const addressOf = (ipv4: string): string | undefined => overlay.addressOf(ipv4) && mapping.toIpv6(ipv4);
+  return { ...overlay, family: 6, subnets: [ipv6], addressOf };
 }
 
 function validSubnets(network: WireNetwork, problems: string[]): ActiveOverlay['subnets'] {
@@ -67,15 +71,14 @@ function validSubnets(network: WireNetwork, problems: string[]): ActiveOverlay['
   });
 }
 
-/** Returns the endpoints whose address is in one of the subnets. */
-function endpointsWithin(
+/** Returns those of the endpoints that are on an overlay, with the addresses of its family. */
+export function endpointsOn(
+  { network, addressOf }: ActiveOverlay,
   endpoints: readonly WireEndpoint[],
-  subnets: ActiveOverlay['subnets'],
-): readonly WireEndpoint[] {
-  const prefixes = subnets.map(({ subnet }) => parsePrefix(subnet)).filter((prefix) => prefix !== undefined);
-  return endpoints.filter((endpoint) => {
-    const address = parseIp(endpoint.address);
-    return address !== undefined && prefixes.some((prefix) => containsIp(prefix, address));
+): WireEndpoint[] {
+  return endpoints.flatMap((endpoint) => {
+    const address = endpoint.networkId === network.id ? addressOf(endpoint.address) : undefined;
+    return address === undefined ? [] : [{ ...endpoint, address }];
   });
 }
 
@@ -83,7 +86,7 @@ function endpointsWithin(
  * Nodes at other IPv4 data path addresses, by id. An address can occur twice: a host that is installed again joins as a
  * new node, and the old node stays until it is removed.
  */
-export function usablePeers({ peers, self }: ClusterNetworkState): WirePeer[] {
+export function usablePeers({ peers, self }: Pick<ClusterTopology, 'peers' | 'self'>): WirePeer[] {
   return peers
     .filter(
       ({ nodeId, addr }) =>

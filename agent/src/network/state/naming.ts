@@ -31,7 +31,10 @@ export const GROUP_MASK = 0xfe000000;
 /** The bits that the groups of all local bridges share. */
 export const BRIDGE_GROUP_MASK = 0xff000000;
 
-/** The bits of packet and connection marks that identify a mesh connection's entry host. Other bits are untouched. */
+/**
+ * The bits of packet and connection marks that identify a mesh connection's entry host. On other networks than `ingress`,
+ * they are all set for a connection to a VIP that may take the fast path. Other bits are untouched.
+ */
 export const MARK_MASK = 0xfff00000;
 const MARK_SHIFT_FACTOR = 0x100000;
 

@@ -1,5 +1,6 @@
 import type { Naming } from './naming.ts';
-import type { ClusterNetworkState, LocalContainer, LocalNetwork } from './state.ts';
+import type { ServiceDirectory } from './service-directory.ts';
+import type { ClusterTopology, LocalContainer, LocalNetwork } from './state.ts';
 
 /** The input from which a host's network plan is computed. */
 export interface PlanInput {
@@ -8,7 +9,9 @@ export interface PlanInput {
   readonly localNetworks: readonly LocalNetwork[];
   readonly containers: readonly LocalContainer[];
   /** Absent while the host belongs to no cluster. */
-  readonly cluster?: ClusterNetworkState;
+  readonly cluster?: ClusterTopology;
+  /** Changes in place. */
+  readonly directory: ServiceDirectory;
 }
 
 /** Facts about this host that the plan depends on. */

@@ -3,15 +3,15 @@
  * then takes the port from the mesh on its node, and the mesh gets it back when the task stops.
  */
 import type { PlanInput } from './plan-input.ts';
-import type { ClusterNetworkState } from './state.ts';
+import type { ServiceDirectory } from './service-directory.ts';
 
 /** Whether a service publishes a port (`tcp/8080`) in the routing mesh. */
 export function hasMeshPort(
-  cluster: ClusterNetworkState | undefined,
+  { services }: ServiceDirectory,
   serviceId: string | undefined,
   key: string,
 ): boolean {
-  const ports = cluster?.services.find(({ id }) => id === serviceId)?.ingressPorts ?? [];
+  const ports = services.get(serviceId ?? '')?.ingressPorts ?? [];
   return ports.some(({ protocol, publishedPort }) => `${protocol}/${String(publishedPort)}` === key);
 }
 
@@ -20,6 +20,6 @@ export function isPreempted(input: PlanInput, key: string): boolean {
   return input.containers.some(
     ({ serviceId, publications }) =>
       publications.some(({ protocol, hostPort }) => `${protocol}/${String(hostPort)}` === key) &&
-      hasMeshPort(input.cluster, serviceId, key),
+      hasMeshPort(input.directory, serviceId, key),
   );
 }

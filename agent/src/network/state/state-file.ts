@@ -9,64 +9,11 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { IsolationState } from './isolation.ts';
-import type { ClusterNetworkState } from './state.ts';
 
 import { isDiskFull, isErrno } from '@skep/io/fs';
 import { WriteRetry } from '@skep/io/write-retry';
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
-import { z } from 'zod';
-
-/** Parsing drops the fields that are not persisted. */
-const ClusterFileSelf = z.object({
-  nodeId: z.string(),
-  dataPathAddr: z.string(),
-  dataPathPort: z.int(),
-});
-
-/** The last cluster state from the managers, so that DNS and routes work before they reconnect. */
-export const ClusterFile = z.strictObject({
-  v: z.literal(1),
-  nodeIndexes: z.record(z.string(), z.int().positive()),
-  state: z
-    .strictObject({
-      self: ClusterFileSelf,
-      networks: z.array(WireNetwork),
-      peers: z.array(WirePeer),
-      services: z.array(WireService),
-      endpoints: z.array(WireEndpoint),
-      publishIpv6: z.boolean().optional(),
-      managers: z.array(z.string()).optional(),
-      isolation: IsolationState.optional(),
-    })
-    .optional(),
-});
-export type ClusterFile = z.infer<typeof ClusterFile>;
-
-export function toClusterFile(
-  cluster: ClusterNetworkState | undefined,
-  nodeIndexes: ReadonlyMap<string, number>,
-): ClusterFile {
-  return {
-    v: 1,
-    nodeIndexes: Object.fromEntries(nodeIndexes),
-    state: cluster && {
-      self: ClusterFileSelf.parse(cluster.self),
-      networks: [...cluster.networks],
-      // 0.3.0 discards a file with `otherAddrs`, so they are stored only if the VXLAN filter depends on them.
-      peers:
-        cluster.portSettings?.strictNodeAddresses === true
-          ? [...cluster.peers]
-          : cluster.peers.map(({ otherAddrs: _otherAddrs, ...peer }) => peer),
-      services: [...cluster.services],
-      endpoints: [...cluster.endpoints],
-      publishIpv6: cluster.publishIpv6,
-      // An earlier version discards a file with this field, so it restores no routes to tasks that it cannot isolate.
-      isolation: cluster.isolation,
-    },
-  };
-}
+import type { z } from 'zod';
 
 /** A small JSON file that is replaced atomically. */
 export class StateFile<T> {

@@ -13,19 +13,13 @@ import { familyOf, type PoolSpec } from '../address/ipam-checks.ts';
 import type { AddressPool } from '../address/pools.ts';
 import type { IsolationState } from './isolation.ts';
 
-/**
- * The cluster's network state from the managers: the `network`, `peer`, `service` and `endpoint` assignments, plus this
- * host's identity. The lists are unordered.
- */
-export interface ClusterNetworkState {
+/** The cluster's network state from the managers, without what changes with each task. The lists are unordered. */
+export interface ClusterTopology {
   readonly self: SelfNode;
   /** Networks that this host is on or may have to join. Always includes the ingress network. */
   readonly networks: readonly WireNetwork[];
   /** The other hosts; an entry for this host itself is ignored. */
   readonly peers: readonly WirePeer[];
-  readonly services: readonly WireService[];
-  /** One per running task and network, those of this host included. */
-  readonly endpoints: readonly WireEndpoint[];
   /** Whether the published ports of services are also open on IPv6. */
   readonly publishIpv6?: boolean | undefined;
   /** The reserved ports. They have their own file, because earlier versions would discard the cluster file. */
@@ -38,6 +32,32 @@ export interface ClusterNetworkState {
   readonly isCached?: boolean;
   /** IP addresses of the managers. */
   readonly managers?: readonly string[] | undefined;
+}
+
+export interface ClusterNetworkState extends ClusterTopology {
+  readonly services: readonly WireService[];
+  /** One per running task and network, those of this host included. */
+  readonly endpoints: readonly WireEndpoint[];
+}
+
+/** A change of the cluster's network state. */
+export interface ClusterUpdate {
+  /** The same object as in the previous update, unless it has changed. */
+  readonly topology: ClusterTopology;
+  /** Whether the services and endpoints that are not listed are removed. */
+  readonly isComplete: boolean;
+  /** By ID. Undefined removes the object. */
+  readonly services: ReadonlyMap<string, WireService | undefined>;
+  readonly endpoints: ReadonlyMap<string, WireEndpoint | undefined>;
+}
+
+export function completeUpdate({ services, endpoints, ...topology }: ClusterNetworkState): ClusterUpdate {
+  return {
+    topology,
+    isComplete: true,
+    services: new Map(services.map((service) => [service.id, service])),
+    endpoints: new Map(endpoints.map((endpoint) => [endpoint.id, endpoint])),
+  };
 }
 
 /** This host's identity in the cluster. */

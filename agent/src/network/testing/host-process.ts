@@ -8,7 +8,7 @@ import type { LiveNetwork, NetworkRequest, PreparedNetwork } from '../../engine/
 import type { LocalNetworkSpec } from '../api/network-api.ts';
 import { NetworkManager } from '../network-manager.ts';
 import type { NetworkManagerOptions } from '../network-options.ts';
-import type { ClusterNetworkState } from '../state/state.ts';
+import { completeUpdate, type ClusterNetworkState } from '../state/state.ts';
 
 // Node writes this cache when it exits, but the tests kill this process.
 flushCompileCache();
@@ -71,7 +71,7 @@ async function run(call: HostCall): Promise<unknown> {
     case 'adopt':
       return opened().provider.adopt(input);
     case 'setClusterState':
-      return opened().setClusterState(input);
+      return opened().updateCluster(completeUpdate(input));
     case 'clearClusterState':
       return opened().clearClusterState();
     case 'prepare':

@@ -6,8 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { defined, isDeepEqual, newHexId } from '@skep/kernel';
-import { until } from '@skep/kernel/testing';
+import { defined, newHexId } from '@skep/kernel';
 
 import type { LiveNetwork, NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
 import { mountsBelow } from '../../engine/testing/leftovers.ts';
@@ -15,8 +14,6 @@ import { TunnelDevice } from '../encryption/tunnel-device.ts';
 import { runChild } from '../kernel/child.ts';
 import { NetnsDirectory } from '../kernel/netns.ts';
 import { DEFAULT_NAMING } from '../state/naming.ts';
-import { ClusterFile, StateFile } from '../state/state-file.ts';
-import type { ClusterNetworkState } from '../state/state.ts';
 import type { HostResponse, HostCall, HostCommand, HostCommands } from './host-process.ts';
 
 /** Several hosts on one switch. Each is a network namespace with a network manager in a separate process. */
@@ -144,12 +141,6 @@ export class TestHost {
       defined({ stateDir, runDir, kernelRelease, nftVersion, wireguard: { port: this.wireguardPort } }),
     );
     await this.call('adopt', [...this.containers.values()]);
-  }
-
-  /** Waits until the debounced write of the cluster state contains these endpoints. */
-  async untilWritten({ endpoints }: Pick<ClusterNetworkState, 'endpoints'>): Promise<void> {
-    const file = new StateFile(join(this.#root, 'data'), 'cluster.json', ClusterFile);
-    await until('the state is written', () => isDeepEqual(file.read()?.state?.endpoints, endpoints));
   }
 
   /** Kills the network manager with SIGKILL. The containers keep running. */

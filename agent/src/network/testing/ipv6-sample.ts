@@ -1,5 +1,5 @@
-import type { PlanInput } from '../state/plan-input.ts';
 import type { LocalContainer, LocalNetwork } from '../state/state.ts';
+import type { CompleteInput } from './plan-networks.ts';
 import { SAMPLE_BRIDGE, SAMPLE_INPUT, sampleAttachment, sampleContainer } from './sample-cluster.ts';
 
 /** A host without a cluster: the default bridge, a network with IPv6, and an internal one. For unit tests. */
@@ -49,7 +49,7 @@ export const ipv6SampleContainer: LocalContainer = sampleContainer(
 
 const { cluster: _cluster, ...ALONE } = SAMPLE_INPUT;
 
-export const IPV6_INPUT: PlanInput = {
+export const IPV6_INPUT: CompleteInput = {
   ...ALONE,
   host: { ...SAMPLE_INPUT.host, ipv6: { advertisedDevices: ['eth0'] } },
   localNetworks: [SAMPLE_BRIDGE, IPV6_BRIDGE, IPV6_VAULT],

@@ -8,6 +8,7 @@ const received = new Set();
 const scenarios = {
   name: (socket) => socket.end(name),
   large: (socket) => socket.end(Buffer.alloc(500_000, 'x')),
+  'server-resets': (socket) => socket.resetAndDestroy(),
   'server-resumes': (socket) => afterPause(() => socket.end('ok')),
   'client-resumes': (socket) => socket.once('data', () => socket.end('ok')),
   'client-half-closes': (socket) => socket.on('end', () => afterPause(() => socket.end('ok'))),
@@ -17,10 +18,30 @@ const scenarios = {
     socket.on('close', () => clearInterval(timer));
   },
 };
+
+/** Confirms the request with one byte, and echoes that many bytes. */
+function echo(socket, bytes, onDone) {
+  let left = bytes;
+  socket.write('>');
+  socket.on('data', function onData(data) {
+    left -= data.length;
+    socket.write(data);
+    if (left === 0) {
+      socket.off('data', onData);
+      onDone();
+    }
+  });
+}
+
 createServer({ allowHalfOpen: true }, (socket) => {
   socket.on('error', () => socket.destroy());
-  socket.once('data', (data) => {
+  const start = (data) => {
     const [scenario, token] = String(data).trim().split(' ');
-    scenarios[scenario](socket, token);
-  });
+    if (scenario === 'bulk') {
+      echo(socket, Number(token), () => socket.once('data', start));
+    } else {
+      scenarios[scenario](socket, token);
+    }
+  };
+  socket.once('data', start);
 }).listen(Number(port));

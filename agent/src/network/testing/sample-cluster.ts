@@ -1,8 +1,8 @@
 import type { WireEndpoint, WireNetwork } from '@skep/wire';
 
 import { DEFAULT_NAMING, containerMac, endpointIdOf } from '../state/naming.ts';
-import type { PlanInput } from '../state/plan-input.ts';
 import type { ClusterNetworkState, LocalAttachment, LocalContainer, LocalNetwork } from '../state/state.ts';
+import type { CompleteInput } from './plan-networks.ts';
 
 /** Two hosts, one service behind the mesh, one internal network: seen from host n1. For unit tests. */
 
@@ -119,7 +119,7 @@ export const SAMPLE_BRIDGE: LocalNetwork = {
 };
 
 /** Host n1 with the first task of `web`, a container on the internal network and one on the default bridge. */
-export const SAMPLE_INPUT: PlanInput = {
+export const SAMPLE_INPUT: CompleteInput = {
   naming: DEFAULT_NAMING,
   host: {
     underlayMtu: 1500,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 
 import type { KernelObject } from './kernel-object.ts';
+import { opRequests } from './op-messages.ts';
 import type { KernelOp } from './reconcile.ts';
-import { routeRequests } from './route-messages.ts';
 
 const route = (more: Partial<Extract<KernelObject, { kind: 'route' }>>): KernelObject => ({
   kind: 'route',
@@ -13,7 +13,7 @@ const route = (more: Partial<Extract<KernelObject, { kind: 'route' }>>): KernelO
 });
 const remote = route({ device: 'skx1001', via: '10.88.0.2' });
 const bytes = (op: KernelOp): string[] =>
-  (routeRequests([op], () => 7) ?? []).map(({ type, body }) => `${String(type)} ${body.toString('hex')}`);
+  (opRequests(op, () => 7) ?? []).map(({ type, body }) => `${String(type)} ${body.toString('hex')}`);
 
 test('encodes route operations byte for byte', () => {
   // Family, length, ..., protocol `kernel`, scope, kind; flags; then table 5300, destination, gateway and device.
@@ -32,9 +32,7 @@ test('encodes route operations byte for byte', () => {
   ]);
 });
 
-test('returns undefined for other operations and for a route through a missing device', () => {
-  const rule: KernelObject = { kind: 'rule', priority: 1, action: { type: 'lookup', table: 5300 } };
-  const add = (object: KernelObject): KernelOp => ({ type: 'add', object });
-  expect(routeRequests([add(remote), add(rule)], () => 7)).toBeUndefined();
-  expect(routeRequests([add(remote)], () => undefined)).toBeUndefined();
+test('returns undefined for a route through a missing device, unless it is removed', () => {
+  expect(opRequests({ type: 'add', object: remote }, () => undefined)).toBeUndefined();
+  expect(opRequests({ type: 'remove', object: remote }, () => undefined)).toHaveLength(1);
 });
