@@ -8,6 +8,10 @@ import type { Listener, Listeners, ProxyAssignment } from './plan/proxy-input.ts
 /** Above the ephemeral ports of Linux, so that no outgoing connection takes the port before HAProxy binds it. */
 const STANDBY_PORTS = [61_000, 65_000] as const;
 
+export function mayListenOn({ httpPort, httpsPort }: ProxyAssignment['settings'], port: number): boolean {
+  return port === httpPort || port === httpsPort || port >= STANDBY_PORTS[0];
+}
+
 /** Returns the error code of binding a port, or an empty string if it is free. */
 function tryBind(host: string, port: number): Promise<string> {
   return new Promise((resolve) => {

@@ -24,7 +24,7 @@ import { readTcpActivity } from '../network/kernel/tcp-activity.ts';
 import { isProcessAlive, recordProcess } from '../process/process-record.ts';
 import { findDaemon } from './daemon-process.ts';
 import { LOST_SERVER_GRACE_MS } from './haproxy/lost-servers.ts';
-import type { ProxyAssignment } from './plan/proxy-input.ts';
+import { noChange, type ProxyAssignment, type ProxyChange } from './plan/proxy-input.ts';
 import { assignment, endpoint, owner } from './testing/assignments.ts';
 import { ProxyFixture, selfSigned } from './testing/proxy-fixture.ts';
 import { fetchVia } from './testing/web-client.ts';
@@ -117,6 +117,38 @@ test('changes tasks, routes and certificates without a reload or a failed reques
   expect([outcomes, await fixture.api.workerPid(), fixture.warnings]).toEqual([[200], worker, []]);
   const serverCount = async () => (await fixture.api.send('show stat -1 4 -1')).match(/^http/gm)?.length;
   await expect.poll(serverCount, { timeout: 30_000 }).toBe(1);
+});
+
+test('applies incremental changes without a reload, and restarts from them without an assignment', async () => {
+  await apply();
+  const worker = await fixture.api.workerPid();
+  const change = (parts: Partial<ProxyChange>) => fixture.proxy.followChange({ ...noChange(), ...parts });
+  const tasksAt = (id: string, address: string) => new Map([[id, [endpoint(id, address)]]]);
+  const outcomes = await underLoad(async () => {
+    await change({ tasks: tasksAt('app', '127.0.1.2') });
+    for (const id of ['new', 'gone']) {
+      await change({ routes: new Map([[id, app(id)]]), tasks: tasksAt(id, '127.0.1.3') });
+    }
+    await change({
+      certificates: new Map([['own', { ...selfSigned('own', 'new.test'), source: 'uploaded' }]]),
+    });
+    await change({ routes: new Map([['gone', undefined]]), tasks: new Map([['gone', []]]) });
+  });
+  expect([outcomes, await fixture.api.workerPid(), fixture.warnings]).toEqual([[200], worker, []]);
+  const served = async () => [
+    await taskOf(),
+    await taskOf('new.test'),
+    (await get('new.test')).subject,
+    (await get('gone.test')).subject,
+  ];
+  const expected = ['127.0.1.2', '127.0.1.3', 'own', 'default.invalid'];
+  expect(await served()).toEqual(expected);
+  await fixture.restartAgent();
+  process.kill(-fixture.masterPid!, 'SIGKILL');
+  await expect
+    .poll(() => fixture.api.workerPid(), { timeout: 30_000 })
+    .toSatisfy((pid) => (pid ?? worker) !== worker);
+  expect(await served()).toEqual(expected);
 });
 
 test('adds the first access log and the domain of the console without a reload', async () => {

@@ -24,8 +24,16 @@ import { BACKEND_STATS_COMMAND, parseRouteStats } from './haproxy/route-stats.ts
 import { RuntimeApi } from './haproxy/runtime-api.ts';
 import { findListeners } from './listen-ports.ts';
 import { RUNTIME_SOCKET } from './plan/haproxy-config.ts';
+import { IncrementalPlan } from './plan/incremental-plan.ts';
 import { revokedAccess } from './plan/project-access.ts';
-import type { Listeners, ProxyAssignment } from './plan/proxy-input.ts';
+import {
+  addChange,
+  isEmptyChange,
+  noChange,
+  type Listeners,
+  type ProxyAssignment,
+  type ProxyChange,
+} from './plan/proxy-input.ts';
 import { planProxy, wantsReload, type PlannedProxy, type ProxyPlan } from './plan/proxy-plan.ts';
 import { rotateLog } from './proxy-logs.ts';
 import { ProxyReports } from './proxy-reports.ts';
@@ -48,6 +56,16 @@ export interface NodeProxyOptions {
   readonly floatingIp?: Pick<NodeFloatingIp, 'follow'>;
   readonly timers: Timers;
   readonly log: Logger;
+  /** Defaults to the real HAProxy in `runDir`. */
+  readonly haproxy?: HaproxyPorts;
+}
+
+export interface HaproxyPorts {
+  readonly files: ProxyFiles;
+  readonly api: RuntimeApi;
+  readonly process: HaproxyProcess;
+  readonly findDaemon: typeof findDaemon;
+  readonly findListeners: typeof findListeners;
 }
 
 /** Returns the latest assignment, or undefined if this node must not run the proxy. */
@@ -62,6 +80,7 @@ export class NodeProxy {
   readonly #files: ProxyFiles;
   readonly #api: RuntimeApi;
   readonly #process: HaproxyProcess;
+  readonly #host: Pick<HaproxyPorts, 'findDaemon' | 'findListeners'>;
   readonly #latency: LatencyCollector;
   readonly #lost: LostServers;
   readonly #reports: ProxyReports;
@@ -77,18 +96,28 @@ export class NodeProxy {
   #held: Listeners | undefined;
   /** The last plan that was enforced on open connections. If closing revoked connections fails, the next pass retries. */
   #enforced: ProxyPlan | undefined;
+  /** The plan of {@link #applied}, unless the next pass must plan everything. */
+  #incremental: IncrementalPlan | undefined;
+  #needsFullPass = true;
+  #change = noChange();
+  /** The files lack the latest incremental changes. The next check writes them. */
+  #areFilesBehind = false;
+  #areFilesDue = false;
+  /** HAProxy has rejected an incremental change, so only a reload gives it a known state. */
+  #isLiveStateUnknown = false;
   #hasProblem = false;
   #cancelCheck: (() => void) | undefined;
 
   constructor(options: NodeProxyOptions) {
-    const { runDir, logDir } = options;
+    const { runDir, logDir, haproxy } = options;
     this.#options = options;
-    this.#files = new ProxyFiles(runDir);
-    this.#api = new RuntimeApi(join(runDir, RUNTIME_SOCKET));
+    this.#host = haproxy ?? { findDaemon, findListeners };
+    this.#files = haproxy?.files ?? new ProxyFiles(runDir);
+    this.#api = haproxy?.api ?? new RuntimeApi(join(runDir, RUNTIME_SOCKET));
     this.#lost = new LostServers(this.#api, options.timers);
     this.#reports = new ProxyReports({ ...options, api: this.#api, slots: () => this.#applied?.plan.slots });
     this.#logs = { accessLog: join(logDir, 'access.log'), errorLog: join(logDir, 'proxy.log') };
-    this.#process = new HaproxyProcess({ directory: runDir, ...this.#logs }, this.#api);
+    this.#process = haproxy?.process ?? new HaproxyProcess({ directory: runDir, ...this.#logs }, this.#api);
     this.#latency = new LatencyCollector(this.#api, this.#process.pid !== undefined);
     const record = this.#files.readRecord();
     this.#applied = record.applied;
@@ -102,6 +131,13 @@ export class NodeProxy {
   follow(source: ProxySource, caPem: () => Promise<string>): Promise<void> {
     this.#source = source;
     this.#caPem = caPem;
+    this.#deferredReload.noteChange();
+    return this.#runFullPass();
+  }
+
+  /** Like {@link follow}, if only these objects have changed. It does not examine the other routes. */
+  followChange(change: ProxyChange): Promise<void> {
+    addChange(this.#change, change);
     this.#deferredReload.noteChange();
     return this.#run();
   }
@@ -117,6 +153,9 @@ export class NodeProxy {
       // Steering ends with this process.
       this.#cancelCheck?.();
       this.#isReloadDue = true;
+      await this.#runFullPass();
+    } else if (this.#areFilesBehind) {
+      this.#areFilesDue = true;
       await this.#run();
     }
     await this.#runner.close();
@@ -150,16 +189,23 @@ export class NodeProxy {
     return this.#runner.run().catch(() => undefined);
   }
 
+  #runFullPass(): Promise<void> {
+    this.#needsFullPass = true;
+    return this.#run();
+  }
+
   #scheduleCheck(count: number): void {
     this.#cancelCheck = this.#options.timers.after(CHECK_INTERVAL_MS, () => {
       this.#scheduleCheck(count + 1);
       const isRetry = count % CHECKS_PER_RETRY === 0;
       const isDraining = (this.#applied?.draining.length ?? 0) > 0;
-      const isDue =
-        isRetry && (this.#hasProblem || isDraining || this.#process.replacedProgram !== undefined);
+      const isDue = isRetry && (this.#hasProblem || this.#process.replacedProgram !== undefined);
       const plan = this.#applied?.plan;
       this.#isReloadDue = this.#deferredReload.check(plan !== undefined && wantsReload(plan));
       if (isDue || this.#isReloadDue || (!this.#hasProblem && this.#process.pid === undefined)) {
+        void this.#runFullPass();
+      } else if (this.#areFilesBehind || (isRetry && isDraining)) {
+        this.#areFilesDue = true;
         void this.#run();
       }
       if (isRetry) {
@@ -180,7 +226,8 @@ export class NodeProxy {
   async #pass(): Promise<void> {
     let problem: Problem | undefined;
     try {
-      problem = await this.#reconcile();
+      const isDone = !this.#needsFullPass && !this.#hasProblem && (await this.#applyChange());
+      problem = isDone ? undefined : await this.#reconcile();
     } catch (error) {
       problem = { kind: 'proxyFailed', params: { error: errorMessage(error).slice(0, 1000) } };
     }
@@ -198,10 +245,14 @@ export class NodeProxy {
 
   async #reconcile(): Promise<Problem | undefined> {
     if (await this.#process.isUpgraded()) {
+      this.#catchUpFiles();
       await this.#reload(this.#applied);
       this.#options.log.info('proxy reloaded, because HAProxy was upgraded');
     }
     const isRunning = this.#process.pid !== undefined;
+    this.#needsFullPass = false;
+    this.#change = noChange();
+    this.#incremental = undefined;
     if (this.#source === undefined) {
       const problem = isRunning ? undefined : await this.#start();
       await this.#steer(this.#applied?.plan);
@@ -222,7 +273,7 @@ export class NodeProxy {
       // Its ports are unknown, so they would look as if another process used them.
       await this.#process.stop();
     }
-    const listeners = await findListeners(
+    const listeners = await this.#host.findListeners(
       assignment,
       this.#process.pid === undefined ? undefined : this.#held,
     );
@@ -237,6 +288,47 @@ export class NodeProxy {
     this.#reports.follow(assignment.owners);
     await this.#endRevokedSessions();
     return problem ?? conflict;
+  }
+
+  /** Applies the pending change to the services that it concerns. Returns false if that is not enough. */
+  async #applyChange(): Promise<boolean> {
+    const [before, incremental, change] = [this.#applied, this.#incremental, this.#change];
+    const step = incremental?.advance(change);
+    if (before === undefined || incremental === undefined || step === undefined) {
+      return false;
+    }
+    this.#change = noChange();
+    if (!isEmptyChange(change) || before.draining.length > 0) {
+      const { plan } = incremental.planned;
+      this.#areFilesBehind = true;
+      this.#files.writeRecord({ listeners: this.#held });
+      try {
+        const disabled = await updateLive(this.#api, step.before, step.after, this.#lost);
+        const draining = await deleteServers(this.#api, [...before.draining, ...disabled], plan);
+        this.#applied = { ...before, plan, draining };
+        this.#enforced = plan;
+      } catch (error) {
+        this.#warnOfReload(error);
+        this.#isLiveStateUnknown = true;
+        return false;
+      }
+    }
+    if (this.#areFilesDue) {
+      this.#catchUpFiles();
+    }
+    return true;
+  }
+
+  #catchUpFiles(): void {
+    const [planned, applied] = [this.#incremental?.planned, this.#applied];
+    if (this.#areFilesBehind && !this.#isLiveStateUnknown && planned !== undefined && applied !== undefined) {
+      this.#prepare(planned, applied.caPem ?? '');
+      this.#files.writeRecord({ listeners: this.#held, applied });
+    }
+  }
+
+  #warnOfReload(error: unknown): void {
+    this.#options.log.warn({ err: errorMessage(error) }, 'failed to update the running proxy; reloading it');
   }
 
   async #followFloatingIp(settings: WireProxy | undefined, conflict?: Problem): Promise<void> {
@@ -260,11 +352,15 @@ export class NodeProxy {
     const before = this.#process.pid === undefined ? undefined : this.#applied;
     const input = withFallbackCertificate(assignment);
     const caPem = await this.#caPem();
-    if (before?.caPem === caPem && !(this.#isReloadDue && wantsReload(before.plan))) {
+    if (
+      before?.caPem === caPem &&
+      !this.#isLiveStateUnknown &&
+      !(this.#isReloadDue && wantsReload(before.plan))
+    ) {
       const planned = planProxy(input, listeners, before.plan);
       const draining = planned.needsReload ? undefined : await this.#tryLiveUpdate(before, planned, caPem);
       if (draining !== undefined) {
-        this.#commit({ plan: planned.plan, draining, caPem }, listeners);
+        this.#commit(new IncrementalPlan(input, listeners, planned), { draining, caPem }, listeners);
         return undefined;
       }
     }
@@ -276,17 +372,22 @@ export class NodeProxy {
     }
     const problem = await this.#startOrReload(before);
     if (problem === undefined) {
-      this.#commit({ plan: planned.plan, draining: [], caPem }, listeners);
+      this.#commit(new IncrementalPlan(input, listeners, planned), { draining: [], caPem }, listeners);
     }
     return problem;
   }
 
   #prepare(planned: PlannedProxy, caPem: string): void {
     this.#files.write(planned, { user: this.#options.user(), caPem });
+    this.#areFilesBehind = false;
+    this.#areFilesDue = false;
     this.#files.writeRecord({ listeners: this.#held });
   }
 
-  #commit(applied: AppliedState, listeners: Listeners): void {
+  #commit(incremental: IncrementalPlan, state: Omit<AppliedState, 'plan'>, listeners: Listeners): void {
+    const applied = { plan: incremental.planned.plan, ...state };
+    this.#incremental = incremental;
+    this.#isLiveStateUnknown = false;
     this.#applied = applied;
     this.#held = listeners;
     if (applied.plan.passthrough !== 'steered') {
@@ -313,16 +414,13 @@ export class NodeProxy {
       const disabled = await updateLive(this.#api, before.plan, planned, this.#lost);
       return await deleteServers(this.#api, [...before.draining, ...disabled], planned.plan);
     } catch (error) {
-      this.#options.log.warn(
-        { err: errorMessage(error) },
-        'failed to update the running proxy; reloading it',
-      );
+      this.#warnOfReload(error);
       return undefined;
     }
   }
 
   async #start(): Promise<Problem | undefined> {
-    const program = findDaemon('haproxy');
+    const program = this.#host.findDaemon('haproxy');
     if (program === undefined) {
       return { kind: 'proxyMissing', params: {} };
     }
@@ -354,6 +452,7 @@ export class NodeProxy {
     await this.#process.stop();
     this.#steering.stop();
     this.#files.removeAll();
+    this.#areFilesBehind = false;
     this.#applied = undefined;
     this.#held = undefined;
   }

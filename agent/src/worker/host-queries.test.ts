@@ -135,6 +135,20 @@ test('measures volume sizes on request and caches them', async () => {
   expect(share).not.toHaveProperty('sizeBytes');
 });
 
+test('forgets the size of a volume that no longer exists', async () => {
+  const data = { name: 'data', driver: 'local', createdAtMs: 1, labels: {}, options: {}, usedBy: [] };
+  const list = vi.fn().mockResolvedValueOnce([data]).mockResolvedValueOnce([]).mockResolvedValue([data]);
+  const engine = {
+    containers: { list: () => Promise.resolve([]) },
+    volumes: { list, sizeBytes: () => Promise.resolve(9) },
+  };
+  const handler = new HostQueryHandler(engine as unknown as EngineApi);
+  const volumes = (measure: boolean): Promise<unknown> => handler.handle({ ask: 'volumes', measure });
+  expect(await volumes(true)).toMatchObject([{ sizeBytes: 9 }]);
+  expect(await volumes(false)).toEqual([]);
+  expect(JSON.stringify(await volumes(false))).not.toContain('sizeBytes');
+});
+
 test('returns the recent health check results, or none without a health check', async () => {
   const probe = { startedAtMs: 1, finishedAtMs: 2, exitCode: 1, output: 'connection refused' };
   const health = { status: 'unhealthy', failingStreak: 1, log: [probe] };

@@ -274,6 +274,13 @@ export class HostQueryHandler {
     const users = new Map((await containers.list({ all: true })).map((each) => [each.id, toHostUser(each)]));
     const directories = withDirectories === true ? await this.#worker.volumes?.directories() : undefined;
     const found = [...(await volumes.list()), ...(directories ?? [])];
+    // Without `directories`, the list does not show which of them still exist.
+    const names = new Set(found.map(({ name }) => name));
+    for (const name of this.#sizes.keys()) {
+      if (!names.has(name) && (directories !== undefined || !name.startsWith('/'))) {
+        this.#sizes.delete(name);
+      }
+    }
     if (measure) {
       // After the timeout, return the sizes so far. Measuring continues for the next query.
       this.#measuring ??= this.#measureAll(found).finally(() => {

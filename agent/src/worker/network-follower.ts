@@ -1,39 +1,160 @@
 import type { Logger } from 'pino';
 
-import { processTimers, sleep } from '@skep/io/timers';
-import { errorMessage, hostOf, type Timers } from '@skep/kernel';
-import { ISOLATION_ID, PORT_SETTINGS_ID } from '@skep/wire';
+import { sleep } from '@skep/io/timers';
+import { errorMessage, hostOf, isDeepEqual, type Timers } from '@skep/kernel';
+import { ISOLATION_ID, PORT_SETTINGS_ID, type Assignments } from '@skep/wire';
 
 import type { MembershipState } from '../cluster/identity-store.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
-import type { ClusterNetworkState } from '../network/state/state.ts';
+import type { ClusterTopology, ClusterUpdate } from '../network/state/state.ts';
 import type { AssignmentState } from './state/assignment-state.ts';
-import { effectiveEndpoints } from './state/effective-endpoints.ts';
+import { EffectiveEndpoints } from './state/effective-endpoints.ts';
 
-export function networkStateOf(
+const TOPOLOGY_KINDS: ReadonlySet<string> = new Set([
+  'network',
+  'peer',
+  'wireguardPeer',
+  'portSettings',
+  'isolation',
+  'policy',
+  'hostPorts',
+]);
+
+export interface NetworkFollowerOptions {
+  readonly networks: Pick<NetworkApi, 'updateCluster'>;
+  readonly dataPath?: Pick<DataPathProbe, 'follow'> | undefined;
+  readonly log: Logger;
+  readonly timers: Timers;
+  readonly state: () => MembershipState;
+  readonly assignments: () => AssignmentState;
+  readonly hostname: () => string | undefined;
+}
+
+/** What has changed since the last update began. */
+interface Pending {
+  isComplete: boolean;
+  isTopology: boolean;
+  readonly services: Set<string>;
+  readonly endpoints: Set<string>;
+  readonly applied: PromiseWithResolvers<void>;
+}
+
+/** Passes the changes of the assignments on to the host's networks, one update at a time. Those that arrive meanwhile are coalesced. */
+export class NetworkFollower {
+  readonly #options: NetworkFollowerOptions;
+  #endpoints = new EffectiveEndpoints();
+  #topology: ClusterTopology | undefined;
+  #pending: Pending | undefined;
+  #latest: Promise<void> | undefined;
+  #isRunning = false;
+
+  constructor(options: NetworkFollowerOptions) {
+    this.#options = options;
+  }
+
+  /** Schedules an update with the complete state. */
+  refresh(): void {
+    this.#schedule().isComplete = true;
+  }
+
+  /** Called after `update` was applied to the assignments. */
+  assigned({ mode, changes }: Assignments): void {
+    if (mode === 'complete') {
+      this.refresh();
+      return;
+    }
+    for (const { kind, id } of changes) {
+      if (kind === 'endpoint' || kind === 'service') {
+        this.#schedule()[`${kind}s`].add(id);
+      } else if (TOPOLOGY_KINDS.has(kind)) {
+        this.#schedule().isTopology = true;
+      }
+    }
+  }
+
+  /** Resolves when the changes so far have been applied. Later ones do not delay it. */
+  async ready(): Promise<void> {
+    await this.#latest;
+  }
+
+  #schedule(): Pending {
+    this.#pending ??= {
+      isComplete: this.#latest === undefined,
+      isTopology: false,
+      services: new Set(),
+      endpoints: new Set(),
+      applied: Promise.withResolvers(),
+    };
+    this.#latest = this.#pending.applied.promise;
+    if (!this.#isRunning) {
+      this.#isRunning = true;
+      void this.#run();
+    }
+    return this.#pending;
+  }
+
+  async #run(): Promise<void> {
+    const { networks, log, timers } = this.#options;
+    // Coalesce the assignments of one event loop iteration.
+    await sleep(0, { timers });
+    for (let pending = this.#pending; pending !== undefined; pending = this.#pending) {
+      this.#pending = undefined;
+      try {
+        await networks.updateCluster(this.#updateFor(pending));
+      } catch (error) {
+        log.warn({ err: errorMessage(error) }, 'network state was only partially applied');
+      }
+      pending.applied.resolve();
+    }
+    this.#isRunning = false;
+  }
+
+  #updateFor({ isComplete, isTopology, ...changed }: Pending): ClusterUpdate {
+    const assignments = this.#options.assignments();
+    const identity = identityOf(this.#options.state(), this.#options.hostname());
+    const { self, managers } = this.#topology ?? {};
+    if (
+      this.#topology === undefined ||
+      isComplete ||
+      isTopology ||
+      !isDeepEqual({ self, managers }, identity)
+    ) {
+      this.#topology = { ...identity, ...topologyOf(assignments) };
+      this.#options.dataPath?.follow(this.#topology);
+    }
+    if (isComplete) {
+      this.#endpoints = new EffectiveEndpoints();
+    }
+    const { services, endpoints } = assignments;
+    return {
+      topology: this.#topology,
+      isComplete,
+      services: new Map(
+        [...(isComplete ? services.keys() : changed.services)].map((id) => [id, services.get(id)]),
+      ),
+      endpoints: this.#endpoints.update(endpoints, isComplete ? endpoints.keys() : changed.endpoints),
+    };
+  }
+}
+
+function identityOf(
   { nodeId, advertiseAddr, dataPathAddr, dataPathPort, managers }: MembershipState,
-  {
-    networks,
-    peers,
-    wireguardPeers,
-    services,
-    endpoints,
-    portSettings,
-    isolation,
-    policies,
-    hostPorts,
-  }: AssignmentState,
   hostname: string | undefined,
-): ClusterNetworkState {
-  const settings = isolation.get(ISOLATION_ID);
+): Pick<ClusterTopology, 'self' | 'managers'> {
   return {
     self: { nodeId, hostname, dataPathAddr: dataPathAddr ?? advertiseAddr, dataPathPort },
+    managers: managers.map(({ addr }) => hostOf(addr)),
+  };
+}
+
+function topologyOf(assignments: AssignmentState): Omit<ClusterTopology, 'self'> {
+  const { networks, peers, wireguardPeers, portSettings, isolation, policies, hostPorts } = assignments;
+  const settings = isolation.get(ISOLATION_ID);
+  return {
     networks: [...networks.values()],
     peers: [...peers.values()],
     wireguardPeers: [...wireguardPeers.values()],
-    services: [...services.values()],
-    endpoints: effectiveEndpoints(endpoints),
     publishIpv6: portSettings.get(PORT_SETTINGS_ID)?.publishIpv6,
     portSettings: portSettings.get(PORT_SETTINGS_ID),
     isolation: settings && {
@@ -41,59 +162,5 @@ export function networkStateOf(
       policies: [...policies.values()],
       hostPorts: [...hostPorts.values()],
     },
-    managers: managers.map(({ addr }) => hostOf(addr)),
   };
-}
-
-/**
- * Applies the latest cluster network state to the host, one update at a time. Updates that arrive in the meantime are
- * coalesced.
- */
-export class NetworkFollower {
-  readonly #networks: Pick<NetworkApi, 'setClusterState'>;
-  readonly #probe: Pick<DataPathProbe, 'follow'> | undefined;
-  readonly #log: Logger;
-  readonly #timers: Timers;
-  #pending: (() => ClusterNetworkState) | undefined;
-  #running: Promise<void> | undefined;
-
-  constructor(
-    networks: Pick<NetworkApi, 'setClusterState'>,
-    log: Logger,
-    timers: Timers = processTimers,
-    probe?: Pick<DataPathProbe, 'follow'>,
-  ) {
-    this.#probe = probe;
-    this.#networks = networks;
-    this.#log = log;
-    this.#timers = timers;
-  }
-
-  /** Schedules an update. `state` is called when the update runs, so it returns the latest state. */
-  follow(state: () => ClusterNetworkState): void {
-    this.#pending = state;
-    this.#running ??= this.#run().finally(() => {
-      this.#running = undefined;
-    });
-  }
-
-  /** Resolves when all scheduled updates have been applied. */
-  async ready(): Promise<void> {
-    await this.#running;
-  }
-
-  async #run(): Promise<void> {
-    // Coalesce the assignments of one event loop iteration.
-    await sleep(0, { timers: this.#timers });
-    while (this.#pending !== undefined) {
-      const state = this.#pending();
-      this.#pending = undefined;
-      try {
-        this.#probe?.follow(state);
-        await this.#networks.setClusterState(state);
-      } catch (error) {
-        this.#log.warn({ err: errorMessage(error) }, 'network state was only partially applied');
-      }
-    }
-  }
 }

@@ -1,9 +1,10 @@
 import { resolvesWithin } from '@skep/io/timers';
-import { isTerminalState, sessionSupports } from '@skep/model';
+import { CONSOLE_ROUTE_ID, isTerminalState, sessionSupports } from '@skep/model';
 import { ISOLATION_ID, PROXY_ASSIGNMENT_ID, type Assignments, type ProxyReport } from '@skep/wire';
 import { isLocalAddress } from '../network/kernel/local-address.ts';
 
-import type { ProxyAssignment } from '../proxy/plan/proxy-input.ts';
+import { isEmptyChange, type ProxyAssignment, type ProxyChange } from '../proxy/plan/proxy-input.ts';
+import { ProxyChanges } from './proxy-changes.ts';
 import type { AssignmentState } from './state/assignment-state.ts';
 import { effectiveEndpoints } from './state/effective-endpoints.ts';
 import type { WorkerOptions } from './worker-options.ts';
@@ -12,12 +13,13 @@ type Options = Pick<WorkerOptions, 'proxy' | 'state' | 'identity'>;
 
 /** A proxy that is stuck must not keep tasks from stopping. */
 const APPLY_TIMEOUT_MS = 3000;
-const UNRELATED_KINDS: ReadonlySet<string> = new Set(['secret', 'config', 'task', 'policy', 'hostPorts']);
 
 /** Passes the assignments on to the ingress proxy. They are not stored, so nothing is passed on before the first session. */
 export class ProxyFollower {
   readonly #options: Options;
   #assignments: AssignmentState | undefined;
+  /** Present while this node runs the proxy. */
+  #changes: ProxyChanges | undefined;
   #applied: Promise<void> | undefined;
   #unsubscribe: (() => void) | undefined;
 
@@ -41,14 +43,36 @@ export class ProxyFollower {
 
   /** Called after `update` was applied to `assignments`. */
   assigned(assignments: AssignmentState, { mode, changes }: Assignments): void {
-    const isInvolved = assignments.proxy.size > 0 || changes.some(({ kind }) => kind === 'proxy');
+    const hasProxy = assignments.proxy.size > 0;
     this.#assignments = assignments;
-    if (mode === 'complete' || (isInvolved && changes.some(({ kind }) => !UNRELATED_KINDS.has(kind)))) {
+    if (mode === 'complete' || hasProxy !== (this.#changes !== undefined)) {
+      this.#changes = hasProxy ? new ProxyChanges(assignments) : undefined;
+      this.refresh();
+    } else if (this.#changes !== undefined) {
+      this.#pass(this.#changes.apply(changes));
+    }
+  }
+
+  #pass(changed: ProxyChange | 'everything'): void {
+    const { proxy } = this.#options;
+    if (changed !== 'everything' && isEmptyChange(changed)) {
+      return;
+    }
+    if (changed === 'everything' || proxy?.followChange === undefined) {
+      this.refresh();
+    } else {
+      this.#applied = proxy.followChange(changed);
+    }
+  }
+
+  /** Only the console's route leads to the managers. */
+  managersChanged(): void {
+    if (this.#assignments?.routes.has(CONSOLE_ROUTE_ID) === true) {
       this.refresh();
     }
   }
 
-  /** Called when the managers or the node's address have changed. */
+  /** Plans everything again, such as after a change of the node's address. */
   refresh(): void {
     const { proxy, state, identity } = this.#options;
     const assignments = this.#assignments;

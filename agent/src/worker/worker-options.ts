@@ -70,7 +70,7 @@ export interface WorkerOptions {
   readonly engine: EngineApi;
   readonly networks: Pick<
     NetworkApi,
-    'watchPortConflicts' | 'denials' | 'encryption' | 'setClusterState' | 'clearClusterState'
+    'watchPortConflicts' | 'denials' | 'encryption' | 'updateCluster' | 'clearClusterState'
   >;
   readonly store: WorkerStorage;
   readonly leaseGuard: LeaseGuard;
@@ -107,7 +107,8 @@ export interface WorkerOptions {
   /** Absent in a simulation. */
   readonly dataPath?: DataPathProbe;
   /** Absent in most simulations. */
-  readonly proxy?: Pick<NodeProxy, 'follow' | 'remove' | 'metrics' | 'takeLatency' | 'onReport'>;
+  readonly proxy?: Pick<NodeProxy, 'follow' | 'remove' | 'metrics' | 'takeLatency' | 'onReport'> &
+    Partial<Pick<NodeProxy, 'followChange'>>;
 }
 
 /** A simulation, which supplies a runtime, has no registry credentials. */

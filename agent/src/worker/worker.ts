@@ -12,18 +12,18 @@ import {
 } from '@skep/wire';
 
 import type { ContainerSummary } from '../engine/api/container-api.ts';
-import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
 import { applyTrust } from './apply-trust.ts';
 import { OneOffTasks } from './exec/one-off-tasks.ts';
 import { TaskLeases } from './lease/task-leases.ts';
-import { NetworkFollower, networkStateOf } from './network-follower.ts';
+import { NetworkFollower } from './network-follower.ts';
 import { ProxyFollower } from './proxy-follower.ts';
 import { ImagePuller } from './pull/image-puller.ts';
 import { DescriptionReporter } from './report/description-reporter.ts';
 import { portConditions } from './report/node-conditions.ts';
 import { StatusReporter } from './report/status-reporter.ts';
 import { UsageReporter } from './report/usage-reporter.ts';
+import { listsAllTasks, withoutRetention } from './session/resumed-assignments.ts';
 import { SessionClient } from './session/session-client.ts';
 import {
   applyAssignments,
@@ -84,7 +84,12 @@ export class Worker {
     this.#runtime = options.runtime ?? processRuntime(options.state);
     const { timers } = this.#runtime;
     this.#reporter = new StatusReporter(options.store, this.#send, timers);
-    this.#network = new NetworkFollower(options.networks, options.log, timers, options.dataPath);
+    this.#network = new NetworkFollower({
+      ...options,
+      timers,
+      assignments: () => this.#assignments,
+      hostname: () => this.#description?.hostname,
+    });
     this.#proxy = new ProxyFollower(options);
     this.#descriptions = new DescriptionReporter({ ...options, send: this.#send, timers });
     options.networks.watchPortConflicts?.(portConditions(options.conditions));
@@ -174,7 +179,7 @@ export class Worker {
     );
     this.#log.info({ tasks: this.#runners.size, strays: containers.size }, 'worker started');
     if (this.#runners.size > 0 || this.#assignments.networks.size > 0) {
-      this.#network.follow(() => this.#networkState());
+      this.#network.refresh();
     }
     this.#runners.forEach((runner) => {
       runner.reconcile();
@@ -209,7 +214,7 @@ export class Worker {
   /** Rebuilds the overlay networks for the node's new address, and reports it in a new session. */
   addressChanged(): void {
     if (this.#assignments.networks.size > 0) {
-      this.#network.follow(() => this.#networkState());
+      this.#network.refresh();
     }
     this.#proxy.refresh();
     this.#session.drop();
@@ -367,7 +372,7 @@ export class Worker {
       },
       managersChanged: (managers) => {
         this.#options.managersChanged(managers);
-        this.#proxy.refresh();
+        this.#proxy.managersChanged();
       },
       random: () => this.#runtime.random(),
       timers: this.#runtime.timers,
@@ -378,7 +383,7 @@ export class Worker {
   #receive(message: ManagerMessage): void {
     switch (message.t) {
       case 'assignments':
-        this.#assign(message);
+        this.#assign(withoutRetention(message, this.#assignments, this.#options.state().nodeId));
         return;
       case 'cloned':
         this.#yieldToOriginal(message);
@@ -436,14 +441,12 @@ export class Worker {
     const delta = applyAssignments(this.#assignments, update);
     this.#assignmentVersion = update.resultsIn;
     this.#options.store.save(update.changes, { isComplete: update.mode === 'complete' });
-    if (delta.hasNetworkChange || update.mode === 'complete') {
-      this.#network.follow(() => this.#networkState());
-    }
+    this.#network.assigned(update);
     this.#applyLogSettings();
     this.#proxy.assigned(this.#assignments, update);
     for (const taskId of delta.changedTaskIds) {
       this.#assignTask(taskId);
-      this.#runners.get(taskId)?.correctStatus({ isComplete: update.mode === 'complete' });
+      this.#runners.get(taskId)?.correctStatus({ isComplete: listsAllTasks(update) });
     }
     for (const taskId of delta.removedTaskIds) {
       this.#runners.get(taskId)?.unassign();
@@ -453,7 +456,7 @@ export class Worker {
         runner.reconcile();
       });
     }
-    if (update.mode === 'complete') {
+    if (listsAllTasks(update)) {
       this.#strays.removeAll();
       this.#leases.releaseAllExcept((taskId) => this.#runners.has(taskId));
     }
@@ -489,9 +492,5 @@ export class Worker {
     const container = found === undefined ? NO_CONTAINER : observe(found);
     this.#runners.set(state.task.id, new TaskRunner(this.#runnerPorts, { ...state, container }));
     this.#leases.follow(state);
-  }
-
-  #networkState(): ClusterNetworkState {
-    return networkStateOf(this.#options.state(), this.#assignments, this.#description?.hostname);
   }
 }

@@ -96,9 +96,12 @@ export async function deleteServers(
   disabled: readonly string[],
   plan: ProxyPlan,
 ): Promise<string[]> {
-  const wanted = serversOf(plan);
+  const isWanted = (server: string): boolean => {
+    const [backend = '', name = ''] = server.split('/');
+    return plan.servers[backend]?.[name] !== undefined;
+  };
   const remaining: string[] = [];
-  for (const server of disabled.filter((each) => !wanted.has(each))) {
+  for (const server of disabled.filter((each) => !isWanted(each))) {
     if (/connections/.test(await api.send(`${EXPERIMENTAL} del server ${server}`))) {
       remaining.push(server);
     }

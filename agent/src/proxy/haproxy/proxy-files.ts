@@ -48,8 +48,9 @@ export interface ProxyRecord {
 }
 
 /**
- * The proxy's directory. It is under the run root, so keys stay in memory. The files always have the complete plan, so
- * HAProxy can restart from them without a manager. The proxy's user can read them, but not change them.
+ * The proxy's directory. It is under the run root, so keys stay in memory. The files have the complete plan, as of
+ * at most a second ago, so HAProxy can restart from them without a manager.
+ * The proxy's user can read them, but not change them.
  */
 export class ProxyFiles {
   readonly directory: string;

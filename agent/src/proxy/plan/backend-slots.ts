@@ -11,7 +11,7 @@ export interface BackendSlots {
   readonly capacity: Readonly<Record<BackendMode, number>>;
   /** The number of backends that were handed out, including those of removed routes. */
   readonly used: Readonly<Record<BackendMode, number>>;
-  readonly byRoute: Readonly<Record<string, Slot>>;
+  readonly byRoute: Record<string, Slot>;
 }
 
 interface Slot {

@@ -10,7 +10,7 @@ export const FALLBACK_HOST = 'default.invalid';
 
 const SAFE_HOST = /^(\*\.)?[a-z0-9][a-z0-9.-]*$/;
 /** Matches no server name. The first entry of the list is HAProxy's default. */
-const DEFAULT_FILTER = '!*';
+export const DEFAULT_FILTER = '!*';
 
 /**
  * Returns the entries of HAProxy's certificate list. A filter is the text after the file name: options and a host.

@@ -31,6 +31,31 @@ export interface ProxyAssignment {
   readonly publishedPorts: ReadonlySet<number>;
 }
 
+/** All tasks on the ingress network of some services, by service ID. */
+export type ServiceTasks = ReadonlyMap<string, readonly WireEndpoint[]>;
+
+/** The objects of an assignment that have changed, by ID. A removed object is undefined. */
+export interface ProxyChange {
+  /** Includes each service whose routes have changed, or whose tasks are on a changed peer. */
+  readonly tasks: Map<string, readonly WireEndpoint[]>;
+  readonly routes: Map<string, WireRoutes | undefined>;
+  readonly certificates: Map<string, WireCertificate | undefined>;
+  /** All peers, if one has changed. */
+  peers?: readonly WirePeer[] | undefined;
+}
+
+export const noChange = (): ProxyChange => ({ tasks: new Map(), routes: new Map(), certificates: new Map() });
+
+export const isEmptyChange = ({ tasks, routes, certificates, peers }: ProxyChange): boolean =>
+  tasks.size + routes.size + certificates.size === 0 && peers === undefined;
+
+export function addChange(target: ProxyChange, { tasks, routes, certificates, peers }: ProxyChange): void {
+  tasks.forEach((value, id) => target.tasks.set(id, value));
+  routes.forEach((value, id) => target.routes.set(id, value));
+  certificates.forEach((value, id) => target.certificates.set(id, value));
+  target.peers = peers ?? target.peers;
+}
+
 /** A port that the proxy can listen on. */
 export interface Listener {
   readonly port: number;

@@ -20,7 +20,7 @@ import { healthEntries } from './health-check.ts';
 import { callerEntries, withPermittedAuth } from './project-access.ts';
 import type { Listeners, ProxyAssignment } from './proxy-input.ts';
 import { renderRouteMap, type ServedClaim } from './route-map.ts';
-import { lostAddressesOf, serverFinder, type Servers } from './servers.ts';
+import { ServerFinder, type Backend, type Servers } from './servers.ts';
 
 /** The desired state of HAProxy, as JSON data. It has no private keys. */
 export interface ProxyPlan {
@@ -37,11 +37,11 @@ export interface ProxyPlan {
   readonly passthrough?: 'bound' | 'steered' | undefined;
   readonly reserve: HeaderReserve;
   /** By backend. */
-  readonly servers: Readonly<Record<string, Servers>>;
+  readonly servers: Record<string, Servers>;
   /** The lines of the routes. They name access lists by digest, so they change whenever a list does. */
   readonly map: readonly string[];
   /** The digest of each host's certificate. */
-  readonly certificates: Readonly<Record<string, string>>;
+  readonly certificates: Record<string, string>;
 }
 
 export interface PlannedProxy {
@@ -51,8 +51,9 @@ export interface PlannedProxy {
   readonly needsReload: boolean;
   /** The addresses of tasks whose node is not ready. Their connections would never end. */
   readonly lostAddresses: ReadonlySet<string>;
+  readonly backends: readonly Backend[];
   /** Each host's chain and key, by its filter; see `certificateEntries`. */
-  readonly pems: ReadonlyMap<string, string>;
+  readonly pems: Map<string, string>;
 }
 
 /** Plans the proxy. Routes keep the backends that they have in `running`, unless it has too few spare ones. */
@@ -73,7 +74,6 @@ export function planProxy(
   }));
   const extended = running && extendSlots(running.slots, requests);
   const slots = extended ?? newSlots(requests);
-  const serversOf = serverFinder(assignment);
   const served =
     listeners.https === undefined
       ? []
@@ -93,12 +93,10 @@ export function planProxy(
     hasProjects: projects.length > 0,
   });
   const lists = new AccessLists(assignment.users);
-  const servers = Object.fromEntries(
-    [...routes].map(([id, { owner, route, role }]) => [
-      slots.byRoute[id]?.backend ?? '',
-      serversOf(owner, route, role),
-    ]),
-  );
+  const finder = new ServerFinder(assignment);
+  const backends = [...routes].map(([id, route]) => ({ name: slots.byRoute[id]?.backend ?? '', route }));
+  const tasks = Map.groupBy(assignment.endpoints, ({ serviceId }) => serviceId);
+  const servers = finder.serversByBackend(backends, tasks);
   return {
     lists,
     needsReload: extended === undefined || frontends !== running?.frontends,
@@ -115,7 +113,8 @@ export function planProxy(
       ],
       certificates: Object.fromEntries(served.map(([host, { digest }]) => [host, digest])),
     },
-    lostAddresses: lostAddressesOf(assignment),
+    lostAddresses: finder.lostAddressesOf(assignment.endpoints),
+    backends,
     pems: new Map(served.map(([host, { pem }]) => [host, pem])),
   };
 }

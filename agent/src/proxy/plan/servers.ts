@@ -5,10 +5,22 @@ import { CONSOLE_ROUTE_ID, type Route } from '@skep/model';
 import { targetKeyOf, type WireEndpoint, type WireRoutes } from '@skep/wire';
 
 import { acceptingEndpoints } from '../../network/state/endpoint-targets.ts';
-import type { ProxyAssignment } from './proxy-input.ts';
+import type { ProxyAssignment, ServiceTasks } from './proxy-input.ts';
 
 /** HAProxy's server definitions, by server name. */
 export type Servers = Readonly<Record<string, string>>;
+
+/** The route that a backend serves. With a role, it serves the revision on trial. */
+interface BackendRoute {
+  readonly owner: WireRoutes;
+  readonly route: Route;
+  readonly role?: 'trial';
+}
+
+export interface Backend {
+  readonly name: string;
+  readonly route: BackendRoute;
+}
 
 /** The cluster CA's certificate, relative to the proxy's directory. */
 export const CA_FILE = 'cluster-ca.pem';
@@ -36,47 +48,61 @@ const PROTOCOL_OPTIONS: Readonly<Record<Route['protocol'], string>> = {
   passthrough: '',
 };
 
-function readyNodesOf({ peers, self }: ProxyAssignment): Set<string> {
-  return new Set([self.nodeId, ...peers.filter(({ isReady }) => isReady).map(({ nodeId }) => nodeId)]);
-}
+/** Derives the servers of routes from the tasks of their service. */
+export class ServerFinder {
+  readonly #self: ProxyAssignment['self'];
+  readonly #managers: ProxyAssignment['managers'];
+  readonly #readyNodeIds: ReadonlySet<string>;
 
-export function lostAddressesOf(assignment: ProxyAssignment): Set<string> {
-  const ready = readyNodesOf(assignment);
-  return new Set(
-    assignment.endpoints.filter(({ nodeId }) => !ready.has(nodeId)).map(({ address }) => address),
-  );
-}
+  constructor({ peers, self, managers }: ProxyAssignment) {
+    this.#self = self;
+    this.#managers = managers;
+    this.#readyNodeIds = new Set([
+      self.nodeId,
+      ...peers.filter(({ isReady }) => isReady).map(({ nodeId }) => nodeId),
+    ]);
+  }
 
-/** Returns a function that lists the servers of a route, or those of its revision on trial. */
-export function serverFinder(
-  assignment: ProxyAssignment,
-): (owner: WireRoutes, route: Route, role?: 'trial') => Servers {
-  const { endpoints, self } = assignment;
-  const ready = readyNodesOf(assignment);
-  const byService = Map.groupBy(
-    endpoints.filter(({ address }) => parseIp(address)?.family === 4),
-    ({ serviceId }) => serviceId,
-  );
-  // A held request waits until a task listens.
-  const serving = ({ id, holdTimeoutMs }: WireRoutes, role: 'trial' | undefined): WireEndpoint[] =>
-    (byService.get(id) ?? []).filter((endpoint) =>
-      role === undefined
-        ? endpoint.isServing && (holdTimeoutMs === undefined || endpoint.isAwaitingPort !== true)
-        : endpoint.role === role,
+  /** Returns the addresses of the tasks whose node is not ready. */
+  lostAddressesOf(endpoints: readonly WireEndpoint[]): Set<string> {
+    return new Set(
+      endpoints.filter(({ nodeId }) => !this.#readyNodeIds.has(nodeId)).map(({ address }) => address),
     );
+  }
+
+  serversByBackend(backends: readonly Backend[], tasks: ServiceTasks): Record<string, Servers> {
+    return Object.fromEntries(
+      backends.map(({ name, route }) => [name, this.serversOf(route, tasks.get(route.owner.id) ?? [])]),
+    );
+  }
+
+  /** Returns the servers of a backend. `endpoints` are those of the route's service. */
+  serversOf({ owner, route, role }: BackendRoute, endpoints: readonly WireEndpoint[]): Servers {
+    if (owner.id === CONSOLE_ROUTE_ID) {
+      return Object.fromEntries(
+        this.#reachable(this.#managers).flatMap((manager) => managerServer(manager, this.#self)),
+      );
+    }
+    // A held request waits until a task listens.
+    const serving = endpoints.filter(
+      (endpoint) =>
+        parseIp(endpoint.address)?.family === 4 &&
+        (role === undefined
+          ? endpoint.isServing && (owner.holdTimeoutMs === undefined || endpoint.isAwaitingPort !== true)
+          : endpoint.role === role),
+    );
+    return Object.fromEntries(
+      acceptingEndpoints(this.#reachable(serving), route).map((endpoint) =>
+        taskServer(endpoint, route, this.#self),
+      ),
+    );
+  }
+
   /** As in the routing mesh, nodes that are not ready count only if there is no other. */
-  const reachable = <T extends { readonly nodeId: string }>(all: readonly T[]): readonly T[] => {
-    const onReadyNodes = all.filter(({ nodeId }) => ready.has(nodeId));
+  #reachable<T extends { readonly nodeId: string }>(all: readonly T[]): readonly T[] {
+    const onReadyNodes = all.filter(({ nodeId }) => this.#readyNodeIds.has(nodeId));
     return onReadyNodes.length > 0 ? onReadyNodes : all;
-  };
-  return (owner, route, role) =>
-    Object.fromEntries(
-      owner.id === CONSOLE_ROUTE_ID
-        ? reachable(assignment.managers).flatMap((manager) => managerServer(manager, self))
-        : acceptingEndpoints(reachable(serving(owner, role)), route).map((endpoint) =>
-            taskServer(endpoint, route, self),
-          ),
-    );
+  }
 }
 
 type Server = readonly [name: string, definition: string];

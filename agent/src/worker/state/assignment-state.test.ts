@@ -24,9 +24,8 @@ describe('applyAssignments', () => {
   test('replaces the state with a complete update', () => {
     const state = emptyAssignmentState();
     applyAssignments(state, update('complete', [peer('a'), peer('b')]));
-    const delta = applyAssignments(state, update('complete', [peer('b')]));
+    applyAssignments(state, update('complete', [peer('b')]));
     expect([...state.peers.keys()]).toEqual(['b']);
-    expect(delta.hasNetworkChange).toBe(true);
   });
 
   test('applies an incremental update and returns what changed', () => {
@@ -41,7 +40,7 @@ describe('applyAssignments', () => {
       ]),
     );
     expect(state.peers.size).toBe(0);
-    expect(delta).toMatchObject({ hasNetworkChange: true, hasPayloadChange: true });
+    expect(delta).toMatchObject({ hasPayloadChange: true });
     expect(delta.removedTaskIds.size).toBe(0);
   });
 });

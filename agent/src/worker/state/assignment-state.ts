@@ -45,7 +45,6 @@ export interface AssignmentDelta {
   readonly changedTaskIds: ReadonlySet<string>;
   readonly removedTaskIds: ReadonlySet<string>;
   readonly hasPayloadChange: boolean;
-  readonly hasNetworkChange: boolean;
 }
 
 export function emptyAssignmentState(): AssignmentState {
@@ -113,7 +112,6 @@ export function applyAssignments(state: AssignmentState, update: Assignments): A
   const changedTaskIds = new Set<string>();
   const removedTaskIds = new Set<string>();
   let hasPayloadChange = false;
-  let hasNetworkChange = false;
   for (const change of changes) {
     const table = tableOf(state, change.kind);
     if (change.op === 'put') {
@@ -130,17 +128,10 @@ export function applyAssignments(state: AssignmentState, update: Assignments): A
       case 'config':
         hasPayloadChange = true;
         break;
-      case 'proxy':
-      case 'routes':
-      case 'users':
-      case 'certificate':
-      case 'logSettings':
-        break;
       default:
-        hasNetworkChange = true;
     }
   }
-  return { changedTaskIds, removedTaskIds, hasPayloadChange, hasNetworkChange };
+  return { changedTaskIds, removedTaskIds, hasPayloadChange };
 }
 
 /** Whether an update applies to the version that this node holds. If not, the node requests a resync. */
