@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 
 import type { Host } from '../lab/host.ts';
 import { descendantsOf } from '../lab/processes.ts';
+import { cpuMs } from './process-cpu.ts';
 
 /** Memory usage of one program on a host, in MB. */
 export interface ProgramMemory {
@@ -35,8 +36,9 @@ function readOrEmpty(path: string): string {
   }
 }
 
-/** Returns the program name for a command line, or undefined for a container process. */
-function programOf(commandLine: string): string | undefined {
+/** Returns the program name of a process, or undefined for a container process. */
+function programOf(pid: number): string | undefined {
+  const commandLine = readOrEmpty(`/proc/${String(pid)}/cmdline`).replaceAll('\0', ' ');
   return PROGRAMS.find(([, command]) => command.test(commandLine))?.[0];
 }
 
@@ -44,7 +46,7 @@ function programOf(commandLine: string): string | undefined {
 export function memoryOf(pids: readonly number[]): ProgramMemory[] {
   const found = new Map<string, ProgramMemory>();
   for (const pid of pids) {
-    const program = programOf(readOrEmpty(`/proc/${String(pid)}/cmdline`).replaceAll('\0', ' '));
+    const program = programOf(pid);
     if (program !== undefined) {
       const rollup = readOrEmpty(`/proc/${String(pid)}/smaps_rollup`);
       const mb = (field: string): number =>
@@ -64,4 +66,11 @@ export function memoryOf(pids: readonly number[]): ProgramMemory[] {
 /** Returns the memory usage of all daemons on a host. */
 export function hostMemory(host: Host): ProgramMemory[] {
   return memoryOf(host.init === undefined ? [] : descendantsOf(host.init.pid));
+}
+
+/** Returns the CPU time of all daemons on a host, with their threads and the child processes that they have reaped. */
+export function hostCpuMs(host: Host): number {
+  return (host.init === undefined ? [] : descendantsOf(host.init.pid))
+    .filter((pid) => programOf(pid) !== undefined)
+    .reduce((total, pid) => total + cpuMs(pid, { withChildren: true }), 0);
 }

@@ -8,26 +8,35 @@ import { must } from '../lab/command.ts';
 import type { Host } from '../lab/host.ts';
 import type { Lab } from '../lab/lab.ts';
 import { loadImage, mustCall } from '../lab/local-api.ts';
-import { REGISTRY } from '../lab/paths.ts';
+import { REGISTRY, namespaceName } from '../lab/paths.ts';
+import { measureBareReceivers } from './bare-receiver.ts';
 import { BenchCluster } from './bench-cluster.ts';
 import { withTemporaryLab } from './temporary-lab.ts';
 
 /**
- * Benchmarks the distribution of an image from one host to all others, alternating between peer-to-peer transfer and
- * the lab's registry.
+ * Benchmarks the distribution of an image from one host to all others. It alternates between node-to-node transfers
+ * over mutual TLS and the peer: the same Skep engines, each pulling from one `docker-registry` over plain HTTP. It
+ * compares them on the lab's unlimited links, where the shared CPUs and disk are the limit, and on rate-limited links.
  */
 interface Distribution {
   /** Time until the last host had the image. */
   readonly tookMs: number;
   /** Time for each host. */
   readonly hostsMs: readonly number[];
-  /** Bytes sent by the source host. */
+  /** Bytes sent by the source: the first host, or the registry. */
   readonly sourceBytes: number;
 }
 
 interface Run {
   readonly nodes: Distribution;
   readonly registry: Distribution;
+}
+
+interface Results {
+  readonly runs: readonly Run[];
+  readonly limitedRuns: readonly Run[];
+  /** See {@link measureBareReceivers}. */
+  readonly bareMs: readonly number[];
 }
 
 const MB = 1_000_000;
@@ -40,8 +49,9 @@ const flags = benchOptions() as {
   readonly hosts: number;
   readonly mb: number;
   readonly layers: number;
+  readonly gbit: number;
 };
-const { runs, hosts, mb: sizeMb, layers } = flags;
+const { runs, hosts, mb: sizeMb, layers, gbit } = flags;
 
 /** Builds an image with incompressible layers. */
 function randomArchive(): Buffer {
@@ -54,25 +64,35 @@ function randomArchive(): Buffer {
   return buildArchive(image, [NAME]);
 }
 
-/** Returns the bytes that a host has sent since it started. */
-async function sentBytes({ paths }: Host): Promise<number> {
-  const output = await must(['ip', '-n', paths.netns, '-s', '-j', 'link', 'show', 'dev', 'eth0']);
+/** Returns the bytes that a member of the lab has sent since it started. */
+async function sentBytes(netns: string): Promise<number> {
+  const output = await must(['ip', '-n', netns, '-s', '-j', 'link', 'show', 'dev', 'eth0']);
   const [link] = JSON.parse(output) as { readonly stats64: { readonly tx: { readonly bytes: number } } }[];
   return link?.stats64.tx.bytes ?? 0;
 }
 
+/** Limits the rate at which a member of the lab sends. */
+async function limitRate(netns: string): Promise<void> {
+  const shape = ['tbf', 'rate', `${String(gbit)}gbit`, 'burst', '1mb', 'latency', '20ms'];
+  await must(['tc', '-n', netns, 'qdisc', 'add', 'dev', 'eth0', 'root', ...shape]);
+}
+
 class ImagesBench {
+  readonly #lab: Lab;
+  readonly #registryNetns: string;
   readonly #first: Host;
   readonly #others: readonly Host[];
   readonly #cluster: BenchCluster;
 
   constructor(lab: Lab) {
+    this.#lab = lab;
+    this.#registryNetns = namespaceName(lab.paths.name, 'registry');
     this.#first = lab.host('h1');
     this.#others = lab.hosts.filter((host) => host !== this.#first);
     this.#cluster = new BenchCluster(lab, NAME);
   }
 
-  async run(): Promise<Run[]> {
+  async run(): Promise<Results> {
     console.error(
       `an image of ${String(sizeMb)} MB in ${String(layers)} layers, on ${this.#first.paths.name} only`,
     );
@@ -81,24 +101,41 @@ class ImagesBench {
     await this.#expectSuccess(this.#first, `/images/${IN_REGISTRY}/push?tag=latest`);
     // Remove the registry tag, so that the image is known only to the nodes.
     await this.#cluster.call('DELETE', `/images/${IN_REGISTRY}:latest`);
-    const fromRegistry = (host: Host): Promise<void> =>
-      this.#expectSuccess(host, `/images/create?fromImage=${IN_REGISTRY}&tag=latest`);
-    // Warm-up run: the first pull pays for cold memory and cold code.
-    const first = await this.#measure(fromRegistry);
-    console.error(`  to warm up: registry ${seconds(first.tookMs)} s`);
-    const results: Run[] = [];
+    // Warm-up: the first pull of each kind pays for cold memory and cold code.
+    await this.#compare('warm-up');
+    const results = { runs: [] as Run[], limitedRuns: [] as Run[], bareMs: [] as number[] };
+    const bareWork = {
+      directory: this.#lab.paths.root,
+      layers,
+      layerBytes: Math.round((sizeMb * MB) / layers),
+    };
     for (let round = 1; round <= runs; round += 1) {
-      const nodes = await this.#measure((host) => this.#fromNodes(host));
-      const registry = await this.#measure(fromRegistry);
-      console.error(`  nodes ${seconds(nodes.tookMs)} s, registry ${seconds(registry.tookMs)} s`);
-      results.push({ nodes, registry });
+      results.runs.push(await this.#compare('unlimited'));
+      results.bareMs.push(await measureBareReceivers(this.#others.length, bareWork));
+    }
+    await Promise.all(
+      [this.#registryNetns, ...this.#lab.hosts.map(({ paths }) => paths.netns)].map(limitRate),
+    );
+    for (let round = 1; round <= runs; round += 1) {
+      results.limitedRuns.push(await this.#compare(`${String(gbit)} Gbit/s`));
     }
     return results;
   }
 
+  async #compare(label: string): Promise<Run> {
+    const nodes = await this.#measure(this.#first.paths.netns, (host) => this.#fromNodes(host));
+    const registry = await this.#measure(this.#registryNetns, (host) =>
+      this.#expectSuccess(host, `/images/create?fromImage=${IN_REGISTRY}&tag=latest`),
+    );
+    console.error(`  ${label}: nodes ${seconds(nodes.tookMs)} s, registry ${seconds(registry.tookMs)} s`);
+    return { nodes, registry };
+  }
+
   /** Fetches the image on all other hosts concurrently, then removes it from them. */
-  async #measure(fetchImage: (host: Host) => Promise<void>): Promise<Distribution> {
-    const sentBefore = await sentBytes(this.#first);
+  async #measure(sourceNetns: string, fetchImage: (host: Host) => Promise<void>): Promise<Distribution> {
+    // The removal of the previous copies must not slow this round down.
+    await must(['sync', '--file-system', this.#lab.paths.root]);
+    const sentBefore = await sentBytes(sourceNetns);
     const startedMs = performance.now();
     const hostsMs = await Promise.all(
       this.#others.map(async (host) => {
@@ -106,7 +143,7 @@ class ImagesBench {
         return performance.now() - startedMs;
       }),
     );
-    const sourceBytes = (await sentBytes(this.#first)) - sentBefore;
+    const sourceBytes = (await sentBytes(sourceNetns)) - sentBefore;
     await Promise.all(this.#others.map((host) => this.#clear(host)));
     return { tookMs: Math.max(...hostsMs), hostsMs, sourceBytes };
   }
@@ -156,11 +193,13 @@ function row(name: string, samples: readonly Distribution[]): string {
   return [name.padEnd(16), ...cells.map((cell) => cell.padStart(14))].join('');
 }
 
-function table(results: readonly Run[]): string {
-  const head = ['first host, s', 'all hosts, s', 'MB/s, all', 'MB from h1'];
-  const ratio = median(results.map(({ nodes, registry }) => nodes.tookMs / registry.tookMs));
+const speedupOf = (results: readonly Run[]): number =>
+  median(results.map(({ nodes, registry }) => registry.tookMs / nodes.tookMs));
+
+function table(title: string, results: readonly Run[]): string {
+  const head = ['first host, s', 'all hosts, s', 'MB/s, all', 'MB of source'];
   return [
-    [''.padEnd(16), ...head.map((cell) => cell.padStart(14))].join(''),
+    [title.padEnd(16), ...head.map((cell) => cell.padStart(14))].join(''),
     row(
       'from the nodes',
       results.map(({ nodes }) => nodes),
@@ -169,13 +208,24 @@ function table(results: readonly Run[]): string {
       'from a registry',
       results.map(({ registry }) => registry),
     ),
-    `The nodes take ${ratio.toFixed(2)} times as long as the registry.`,
+    `The nodes are ${speedupOf(results).toFixed(2)} times as fast as the registry.`,
   ].join('\n');
 }
 
-function figureOf(results: readonly Run[]): BenchFigure {
+function report({ runs: unlimited, limitedRuns, bareMs }: Results): string {
+  const ceiling = median(unlimited.map(({ registry }) => registry.tookMs)) / median(bareMs);
+  return [
+    table('unlimited links', unlimited),
+    `Hashing and writing the copies alone takes ${seconds(median(bareMs))} s, which is ${ceiling.toFixed(2)} times as fast as the registry.`,
+    '',
+    table(`${String(gbit)} Gbit/s links`, limitedRuns),
+  ].join('\n');
+}
+
+function figureOf(results: readonly Run[], links = ''): BenchFigure {
   return {
-    work: `distribute a ${String(sizeMb)} MB image from node to node, ${String(hosts - 1)} hosts`,
+    work: `distribute a ${String(sizeMb)} MB image from node to node, ${String(hosts - 1)} hosts${links}`,
+    goal: '2x',
     unit: 's',
     value: median(results.map(({ nodes }) => nodes.tookMs)) / 1000,
     peer: { name: 'registry', value: median(results.map(({ registry }) => registry.tookMs)) / 1000 },
@@ -186,7 +236,8 @@ try {
   const results = await withTemporaryLab({ hosts, managers: 1, isBare: false }, 'images', (lab) =>
     new ImagesBench(lab).run(),
   );
-  console.log(flags.json ? JSON.stringify({ runs: results, table: [figureOf(results)] }) : table(results));
+  const figures = [figureOf(results.runs), figureOf(results.limitedRuns, `, ${String(gbit)} Gbit/s links`)];
+  console.log(flags.json ? JSON.stringify({ ...results, table: figures }) : report(results));
 } catch (error) {
   console.error(`images: ${errorMessage(error)}`);
   process.exitCode = 1;

@@ -3,20 +3,24 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@skep/kernel';
 import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 
+import type { Host } from '../lab/host.ts';
 import type { Lab } from '../lab/lab.ts';
 import { BenchCluster } from './bench-cluster.ts';
 import { hasDocker, withDockerLab } from './docker-lab.ts';
-import { hostMemory, type ProgramMemory } from './host-memory.ts';
+import { hostCpuMs, hostMemory, type ProgramMemory } from './host-memory.ts';
 import { withTemporaryLab } from './temporary-lab.ts';
 
 /**
  * Benchmarks the memory of a worker and a manager with idle tasks, of the worker after task churn, and of Docker with
- * the same containers.
+ * the same containers. Also measures the CPU usage of the idle hosts.
  */
 interface Row {
   readonly what: string;
   readonly goalMb?: number;
   readonly programs: readonly ProgramMemory[];
+  /** Percent of one core. */
+  readonly cpuPercent?: number;
+  readonly goalCpuPercent?: number;
 }
 
 const TASKS = 20;
@@ -27,6 +31,7 @@ const SERVICES = 5000;
 const SERVICE_BATCH_SIZE = 20;
 /** Time for an idle daemon to release its memory. */
 const SETTLE_MS = 65_000;
+const IDLE_CPU_MS = 60_000;
 const WORKER = 'h2';
 
 const flags = benchOptions() as {
@@ -38,6 +43,14 @@ const flags = benchOptions() as {
 const { scale } = flags;
 const tasks = TASKS * scale;
 
+/** Reads the memory of a host, and then measures its CPU usage. */
+async function measureIdle(host: Host): Promise<Pick<Row, 'programs' | 'cpuPercent'>> {
+  const programs = hostMemory(host);
+  const beforeMs = hostCpuMs(host);
+  await delay(IDLE_CPU_MS);
+  return { programs, cpuPercent: (100 * (hostCpuMs(host) - beforeMs)) / IDLE_CPU_MS };
+}
+
 async function measureHosts(lab: Lab): Promise<Row[]> {
   const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
   const onHost = (name: string, host: string, replicas: number): Promise<string> =>
@@ -48,9 +61,14 @@ async function measureHosts(lab: Lab): Promise<Row[]> {
   console.error(`${String(tasks)} tasks run on each host`);
   await delay(SETTLE_MS);
   const goals = scale === 1 ? { worker: { goalMb: 75 }, manager: { goalMb: 190 } } : undefined;
+  const [worker, manager] = await Promise.all([measureIdle(lab.host(WORKER)), measureIdle(lab.host('h1'))]);
   const rows: Row[] = [
-    { what: `worker, ${String(tasks)} idle tasks`, ...goals?.worker, programs: hostMemory(lab.host(WORKER)) },
-    { what: `manager, ${String(tasks)} idle tasks`, ...goals?.manager, programs: hostMemory(lab.host('h1')) },
+    {
+      what: `worker, ${String(tasks)} idle tasks`,
+      ...(goals && { ...goals.worker, goalCpuPercent: 0.3 }),
+      ...worker,
+    },
+    { what: `manager, ${String(tasks)} idle tasks`, ...goals?.manager, ...manager },
   ];
   for (let round = 1; round <= ROUNDS * scale; round += 1) {
     const id = await onHost(`round-${String(round)}`, WORKER, ROUND_TASKS);
@@ -92,7 +110,7 @@ async function measurePeer(): Promise<Row[]> {
     const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
     await cluster.waitRunning(await cluster.createService({ name: 'idle', replicas: tasks }), tasks);
     await delay(SETTLE_MS);
-    return [{ what: `Docker, ${String(tasks)} idle tasks`, programs: hostMemory(lab.host('h1')) }];
+    return [{ what: `Docker, ${String(tasks)} idle tasks`, ...(await measureIdle(lab.host('h1'))) }];
   });
 }
 
@@ -103,13 +121,14 @@ function table(rows: readonly Row[]): string {
   const line = (cells: readonly string[]): string =>
     cells.map((cell, index) => (index === 0 ? cell.padEnd(34) : cell.padStart(14))).join('');
   return [
-    line(['MB', 'PSS', 'anonymous', 'goal']),
-    ...rows.flatMap(({ what, goalMb, programs }) => [
+    line(['MB', 'PSS', 'anonymous', 'goal', '% of a core']),
+    ...rows.flatMap(({ what, goalMb, programs, cpuPercent }) => [
       line([
         what,
         sum(programs.map(({ pssMb }) => pssMb)).toFixed(1),
         sum(programs.map(({ ownMb }) => ownMb)).toFixed(1),
         goalMb === undefined ? '' : String(goalMb),
+        cpuPercent?.toFixed(2) ?? '',
       ]),
       ...programs.map(({ program, processes, pssMb, ownMb }) =>
         line([`  ${program} (${String(processes)})`, pssMb.toFixed(1), ownMb.toFixed(1)]),
@@ -132,7 +151,13 @@ function figuresOf(
     ...peer,
     ...(row.goalMb === undefined ? {} : { goal: `${String(row.goalMb)} MB` }),
   }));
-  return serviceKb === undefined ? rows : [...rows, { ...service, value: serviceKb }];
+  const cpuPeer =
+    docker?.cpuPercent === undefined ? {} : { peer: { name: 'Docker', value: docker.cpuPercent } };
+  const cpu = hosts.flatMap(({ what, cpuPercent: value, goalCpuPercent }): BenchFigure[] => {
+    const goal = goalCpuPercent === undefined ? {} : { goal: `${String(goalCpuPercent)}%` };
+    return value === undefined ? [] : [{ work: `CPU of a ${what}`, unit: '%', value, ...cpuPeer, ...goal }];
+  });
+  return [...rows, ...cpu, ...(serviceKb === undefined ? [] : [{ ...service, value: serviceKb }])];
 }
 
 try {

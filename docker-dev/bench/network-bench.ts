@@ -40,11 +40,16 @@ interface Flow {
   readonly cpuMsPerGb: number;
 }
 
-/** The compared {@link NetworkPaths}, in the order of measurement. */
-const COMPARED = ['overlay', 'bare'] as const;
+/** The flows of the overlay network, and the plain ones that they are compared with. */
+const COMPARISONS = [
+  { name: 'tcp', ours: 'tcp', bare: 'plain tcp' },
+  { name: 'tcp through a VIP', ours: 'vip', bare: 'plain tcp' },
+  { name: 'udp', ours: 'udp', bare: 'plain udp' },
+] as const;
+type FlowKind = (typeof COMPARISONS)[number]['ours' | 'bare'];
 
 interface Results {
-  readonly throughput?: Readonly<Record<'tcp' | 'udp', Readonly<Record<(typeof COMPARED)[number], Flow[]>>>>;
+  readonly throughput?: Readonly<Record<FlowKind, Flow[]>>;
   readonly latency?: Readonly<Record<string, Latency>>;
   readonly names?: { readonly single: DnsResult; readonly tenAtOnce: DnsResult };
   readonly changes?: { readonly services: number; readonly first: Cost; readonly change: Cost };
@@ -78,17 +83,36 @@ async function throughputOf({ near, far }: NetworkPath, protocol: 'tcp' | 'udp')
 }
 
 /** Interleaves the paths, so that background load affects them equally. */
-async function measureThroughput(paths: NetworkPaths): Promise<Results['throughput']> {
-  const results = {
-    tcp: { overlay: [], bare: [] },
-    udp: { overlay: [], bare: [] },
-  } as Required<Results>['throughput'];
-  for (const protocol of ['tcp', 'udp'] as const) {
+async function measureThroughput({
+  overlay,
+  bare,
+  serviceAddress,
+}: NetworkPaths): Promise<Results['throughput']> {
+  const vip = { ...overlay, far: { ...overlay.far, address: serviceAddress } };
+  const groups = [
+    [
+      'tcp',
+      [
+        ['tcp', overlay],
+        ['vip', vip],
+        ['plain tcp', bare],
+      ],
+    ],
+    [
+      'udp',
+      [
+        ['udp', overlay],
+        ['plain udp', bare],
+      ],
+    ],
+  ] as const;
+  const results: Record<FlowKind, Flow[]> = { tcp: [], vip: [], 'plain tcp': [], udp: [], 'plain udp': [] };
+  for (const [protocol, paths] of groups) {
     for (let round = 1; round <= rounds; round += 1) {
-      for (const path of COMPARED) {
-        const flow = await throughputOf(paths[path], protocol);
-        results[protocol][path].push(flow);
-        console.error(`  ${protocol}, ${path}: ${describe(flow)}`);
+      for (const [kind, path] of paths) {
+        const flow = await throughputOf(path, protocol);
+        results[kind].push(flow);
+        console.error(`  ${kind}: ${describe(flow)}`);
       }
     }
   }
@@ -166,15 +190,15 @@ function table({ throughput, latency, names, changes }: Results): string {
   const lines: string[] = [];
   if (throughput !== undefined) {
     lines.push(row('host to host', 'overlay', 'plain VXLAN', 'ratio'));
-    for (const [protocol, flows] of Object.entries(throughput)) {
+    for (const comparison of COMPARISONS) {
       const medians = (of: (flow: Flow) => number): readonly number[] =>
-        COMPARED.map((path) => median(flows[path].map(of)));
+        [comparison.ours, comparison.bare].map((kind) => median(throughput[kind].map(of)));
       const [ours = 0, theirs = 0] = medians(({ bitsPerSecond }) => bitsPerSecond);
       const speeds = [gigabits(ours), gigabits(theirs), (ours / theirs).toFixed(2)];
-      lines.push(row(`${protocol}, Gbit/s`, ...speeds));
+      lines.push(row(`${comparison.name}, Gbit/s`, ...speeds));
       const [cost = 0, bareCost = 0] = medians(({ cpuMsPerGb }) => cpuMsPerGb);
       const costs = [cost.toFixed(0), bareCost.toFixed(0), (bareCost / cost).toFixed(2)];
-      lines.push(row(`${protocol}, CPU ms per GB`, ...costs));
+      lines.push(row(`${comparison.name}, CPU ms per GB`, ...costs));
     }
   }
   if (latency !== undefined) {
@@ -203,13 +227,19 @@ function table({ throughput, latency, names, changes }: Results): string {
 
 function figuresOf({ throughput, latency, names, changes }: Results): BenchFigure[] {
   const speed = (flows: readonly Flow[]): number => median(flows.map((flow) => flow.bitsPerSecond)) / 1e9;
-  const flows = Object.entries(throughput ?? {}).map(([protocol, { overlay, bare }]): BenchFigure => ({
-    work: `${protocol} throughput between two hosts`,
-    value: speed(overlay),
-    unit: 'Gbit/s',
-    peer: { name: 'plain VXLAN', value: speed(bare) },
-    goal: '0.95x',
-  }));
+  const flows = COMPARISONS.flatMap(({ name, ours, bare }): BenchFigure[] =>
+    throughput === undefined
+      ? []
+      : [
+          {
+            work: `throughput between two hosts: ${name}`,
+            value: speed(throughput[ours]),
+            unit: 'Gbit/s',
+            peer: { name: 'plain VXLAN', value: speed(throughput[bare]) },
+            goal: '0.95x',
+          },
+        ],
+  );
   const latencies = Object.entries(latency ?? {}).map(([path, { medianUs }]): BenchFigure => {
     return { work: `request latency: ${path}`, unit: 'us', value: medianUs };
   });

@@ -19,7 +19,7 @@ import {
   type LabPaths,
 } from './paths.ts';
 import { isAlive, signalProcess, waitUntil, type ProcessRecord } from './processes.ts';
-import { SKEP_ENGINE, SKEP_WITHOUT_DATABASE, assertPrerequisites, type HostEngine } from './program.ts';
+import { SKEP_ENGINE, assertPrerequisites, type HostEngine } from './program.ts';
 import { startReaper } from './reaper.ts';
 import { inClient, pushSample, startRegistry } from './registry.ts';
 import { jobLogFolder, saveLogs } from './saved-logs.ts';
@@ -47,6 +47,8 @@ export interface UpOptions {
   readonly hasClocks?: boolean;
   /** Whether managers keep their history in PostgreSQL. Default: true. */
   readonly hasDatabase?: boolean;
+  /** Additional flags of each swarmd. */
+  readonly agentFlags?: readonly string[];
   /** Another engine to compare with. Requires `isBare`. */
   readonly engine?: HostEngine;
   /** Receives progress messages, one line each. */
@@ -136,8 +138,12 @@ export class Lab {
     checkSize(options);
     assertPrerequisites();
     const log = options.onProgress ?? (() => undefined);
-    const engine = options.hasDatabase === false ? SKEP_WITHOUT_DATABASE : options.engine;
-    const lab = new Lab(name, options.topology, engine);
+    const { engine = SKEP_ENGINE, agentFlags = [], hasDatabase = true } = options;
+    const flags = [...agentFlags, ...(hasDatabase ? [] : ['--no-database'])];
+    const lab = new Lab(name, options.topology, {
+      ...engine,
+      argvOf: (host) => [...engine.argvOf(host), ...flags],
+    });
     // The test runner removes the labs of a job itself, and they pass from one test process to the next.
     lab.#stopReaper = jobLogFolder() === undefined ? await startReaper(name) : undefined;
     if (existsSync(lab.paths.stateFile)) {

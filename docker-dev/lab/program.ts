@@ -60,11 +60,6 @@ export const SKEP_ENGINE: HostEngine = {
   argvOf: (host) => [...agentArgv(host, prepareForManager(host)), `--plugin-dir=${host.runRoot}/plugins`],
 };
 
-export const SKEP_WITHOUT_DATABASE: HostEngine = {
-  ...SKEP_ENGINE,
-  argvOf: (host) => [...SKEP_ENGINE.argvOf(host), '--no-database'],
-};
-
 /**
  * Gives the manager's unprivileged user access to the lab's directories and to the program, whatever the shell's umask
  * and the checkout's permissions are. If a copy is needed, all hosts share it and it is removed with the lab.

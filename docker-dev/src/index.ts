@@ -1,12 +1,13 @@
 export { startDockerLab } from '../bench/docker-lab.ts';
 export { debianLayer, type LayerRecipe } from '../images/debian-layer.ts';
+export { remainingCgroups } from '../lab/cgroups.ts';
 export { run, must, type CommandResult } from '../lab/command.ts';
 export { Host } from '../lab/host.ts';
 export { HOST_PROGRAM_PATHS, asPostgres, postgresBinaries } from '../lab/host-postgres.ts';
 export { Lab, type HostReport, type LabReport, type UpOptions } from '../lab/lab.ts';
 export { callSocket, mustCall, type LocalResponse } from '../lab/local-api.ts';
 export { LAB_NAME, REGISTRY, SAMPLE_IMAGE, labPaths, namespaceName } from '../lab/paths.ts';
-export { recordProcess, waitUntil } from '../lab/processes.ts';
+export { descendantsOf, recordProcess, waitUntil } from '../lab/processes.ts';
 export { CHECKOUT } from '../lab/program.ts';
 export { copyProgram } from '../lab/readable-program.ts';
 export { pushSample } from '../lab/registry.ts';

@@ -82,13 +82,19 @@ const SINGLE = {
     options: { json: alwaysJson },
   },
   agents: {
-    entry: 'libs/controlplane/src/bench/agents/agents-bench.ts',
-    summary: "Measure one manager's CPU time and traffic with 1,000 simulated agents and 20,000 tasks",
+    entry: 'agent/src/bench/agents-bench.ts',
+    summary: 'Run 500 real agents over a fake kernel against three managers: cold start, failures, an update',
+    needsRoot: true,
     options: {
       json,
-      scale: positive('multiply the number of agents and tasks', 1, { max: 10 }),
-      'only-full': flag('skip the run at a tenth of the size'),
-      seconds: integer('duration of the steady state', 20),
+      scale: positive('multiply the number of agents, tasks, domains and projects', 1, { max: 10 }),
+      only: list('scenarios after the cold start', ['leader', 'nodes', 'update']),
+      proxies: integer('run the proxy on this many nodes, instead of all'),
+      'no-network': flag('leave out the network planner'),
+      timeout: integer('seconds that a scenario may take', 1800),
+      manager: text('FILE', 'manager program', 'apps/manager/dist/manager.mjs'),
+      profile: text('DIR', 'write CPU profiles of the leader and of one agent process to this directory'),
+      folder,
     },
   },
   findings: {
@@ -143,9 +149,20 @@ const SINGLE = {
       name: text('NAME', 'name of the lab', 'bench'),
     },
   },
+  hosts: {
+    entry: 'docker-dev/bench/hosts-bench.ts',
+    summary: 'Compare the CPU time of deploying 500 tasks on 3, 30 and 60 hosts',
+    needsRoot: true,
+    options: {
+      json,
+      only: only('3', '30', '60'),
+      stacks: integer('number of stacks, each with 25 tasks', 20, { max: 200 }),
+      name: text('NAME', 'name of the lab', 'hosts'),
+    },
+  },
   memory: {
     entry: 'docker-dev/bench/memory-bench.ts',
-    summary: 'Measure the memory usage of a worker and a manager, idle and after task churn',
+    summary: 'Measure the memory and idle CPU usage of a worker and a manager, also after task churn',
     needsRoot: true,
     options: {
       json,
@@ -164,6 +181,7 @@ const SINGLE = {
       hosts: integer('number of hosts', 9, { min: 2, max: 64 }),
       mb: positive('image size in MB', 200),
       layers: integer('number of layers', 5),
+      gbit: positive('rate of each link in the second comparison, in Gbit/s', 1),
     },
   },
   'job-start': {
@@ -194,7 +212,7 @@ const SINGLE = {
   },
   run: {
     entry: 'docker-dev/bench/run-bench.ts',
-    summary: 'Measure the time that "swarm run" adds to a program, and its parts',
+    summary: 'Measure "swarm service ls", and the time that "swarm run" adds to a program',
     needsRoot: true,
     options: { json, rounds: integer('runs of each measurement', 20) },
   },

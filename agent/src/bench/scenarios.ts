@@ -1,0 +1,201 @@
+import { join } from 'node:path';
+
+import { pollUntil, sleep } from '@skep/io/timers';
+import { present } from '@skep/kernel';
+
+import type { BenchFleet } from './bench-fleet.ts';
+import type { BenchManager } from './bench-manager.ts';
+import type { AgentTotals } from './fleet-protocol.ts';
+import { MANAGERS, imageOf, type FleetShape } from './fleet-shape.ts';
+
+/** The agents count as converged after this time without a change, if their state is that of the cluster. */
+const QUIET_MS = 2000;
+const POLL_MS = 1000;
+const PROGRESS_MS = 60_000;
+
+export interface ScenarioResult {
+  readonly scenario: string;
+  /** An unplanned election took place. The figures are those of the former leader. */
+  readonly hasLostLeadership: boolean;
+  readonly seconds: number;
+  /** The running nodes whose heartbeat timed out. Without peers that reach them, they are marked as down. */
+  readonly falseDown: number;
+  readonly blockCpuMs: number;
+  readonly blockWallMs: number;
+  readonly leaderCpuSeconds: number;
+  readonly mainThreadSeconds: number;
+  readonly leaderMb: number;
+  /** The used heap of the main thread at the end, including garbage. */
+  readonly heapMb: number;
+  readonly sentMb: number;
+  readonly messages: number;
+  readonly completeUpdates: number;
+  readonly agentCpuSeconds: number;
+  /** The longest wait of an agent for the event loop that it shares. It is a cost of the benchmark. */
+  readonly agentLagMs: number;
+}
+
+export interface ScenarioOptions {
+  readonly shape: FleetShape;
+  readonly timeoutMs: number;
+  readonly profileDirectory: string | undefined;
+  readonly onResult: (result: ScenarioResult) => void;
+}
+
+const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
+
+/** Runs the scenarios on a fleet. Each ends when every agent has the state of the cluster. */
+export class Scenarios {
+  readonly #fleet: BenchFleet;
+  readonly #options: ScenarioOptions;
+  #leaderIndex = 0;
+  #lostIndex: number | undefined;
+  #release = 1;
+  /** Sessions from before this time do not count. */
+  #sinceMs = 0;
+  #lagMs = 0;
+  #progressAtMs = Date.now();
+
+  constructor(fleet: BenchFleet, options: ScenarioOptions) {
+    this.#fleet = fleet;
+    this.#options = options;
+  }
+
+  /** All agents connect at once. Then the projects and stacks are created. */
+  async coldStart(): Promise<void> {
+    const { nodes } = this.#options.shape;
+    await this.#measure('cold start', async () => {
+      await this.#fleet.powerOn(range(nodes));
+      await this.#until(({ assigned }) => assigned === nodes);
+      await this.#fleet.createProjects(this.#leader.client);
+      await this.#fleet.deploy(this.#leader.client, this.#release);
+    });
+  }
+
+  /** The leader's host stops responding. Afterwards, it starts again. */
+  async loseLeader(): Promise<void> {
+    const [lost, index] = [this.#leader, this.#leaderIndex];
+    await this.#measure('leader lost', async () => {
+      const { client } = this.#follower;
+      this.#lostIndex = index;
+      this.#sinceMs = Date.now();
+      lost.freeze();
+      await this.#fleet.powerOff([index]);
+      await this.#until(async () => {
+        this.#leaderIndex = await this.#fleet.leaderIndex(client).catch(() => index);
+        return ![index, -1].includes(this.#leaderIndex);
+      });
+    });
+    await lost.kill();
+    await lost.start();
+    await this.#fleet.powerOn([index]);
+    this.#lostIndex = undefined;
+    await this.#converge();
+  }
+
+  /** Every third worker loses power. When their tasks run elsewhere, they start again, without their state. */
+  async loseNodes(): Promise<void> {
+    const lost = range(this.#options.shape.nodes).filter((index) => index >= MANAGERS && index % 3 === 0);
+    await this.#measure('third of nodes lost', () => this.#fleet.powerOff(lost));
+    await this.#measure('these nodes return', () => this.#fleet.powerOn(lost));
+  }
+
+  async updateEverything(): Promise<void> {
+    this.#release += 1;
+    await this.#measure('rolling update', () => this.#fleet.deploy(this.#leader.client, this.#release));
+  }
+
+  get #leader(): BenchManager {
+    return present(this.#fleet.managers[this.#leaderIndex], 'the leader');
+  }
+
+  get #follower(): BenchManager {
+    const isFollower = (index: number): boolean => index !== this.#leaderIndex && index !== this.#lostIndex;
+    return present(
+      this.#fleet.managers.find((_, index) => isFollower(index)),
+      'a follower',
+    );
+  }
+
+  async #measure(scenario: string, begin: () => Promise<void>): Promise<void> {
+    const { managers, processes, falseTimeouts } = this.#fleet;
+    const { profileDirectory, onResult } = this.#options;
+    const profiled =
+      profileDirectory === undefined ? [] : [...managers.map(({ call }) => call), ...processes.slice(0, 1)];
+    await Promise.all(profiled.map((call) => (call as BenchManager['call'])('startProfile')));
+    const samples = await Promise.all(managers.map(({ call }) => call('sample')));
+    const before = await this.#totals();
+    const startMs = Date.now();
+    falseTimeouts.clear();
+    this.#lagMs = 0;
+    this.#progressAtMs = startMs;
+    await begin();
+    const after = await this.#converge();
+    const leader = await this.#leader.call('sample');
+    const former = present(samples[this.#leaderIndex], 'the first sample');
+    const leaderIndex = await this.#fleet.leaderIndex(this.#leader.client);
+    onResult({
+      scenario,
+      hasLostLeadership: leaderIndex !== this.#leaderIndex,
+      seconds: (after.changedAtMs - startMs) / 1000,
+      falseDown: falseTimeouts.size,
+      blockCpuMs: leader.blockCpuMs,
+      blockWallMs: leader.blockWallMs,
+      leaderCpuSeconds: (leader.cpuMs - former.cpuMs) / 1000,
+      mainThreadSeconds: (leader.mainCpuMs - former.mainCpuMs) / 1000,
+      leaderMb: leader.peakBytes / 1e6,
+      heapMb: leader.heapBytes / 1e6,
+      sentMb: (after.bytes - before.bytes) / 1e6,
+      messages: after.messages - before.messages,
+      completeUpdates: after.completeUpdates - before.completeUpdates,
+      agentCpuSeconds: (after.cpuMs - before.cpuMs) / 1000,
+      agentLagMs: this.#lagMs,
+    });
+    for (const [index, call] of profiled.entries()) {
+      const role = index === this.#leaderIndex ? 'leader' : index < MANAGERS ? 'follower' : 'agents';
+      const path = join(profileDirectory ?? '', `${scenario.replaceAll(' ', '-')}-${role}.cpuprofile`);
+      await (index === this.#lostIndex ? undefined : (call as BenchManager['call'])('saveProfile', path));
+    }
+    this.#leaderIndex = leaderIndex;
+  }
+
+  /** Returns the totals from before the verification, which queries a follower to keep load off the leader. */
+  async #converge(): Promise<AgentTotals> {
+    const { tasks } = this.#options.shape;
+    return this.#until(async ({ assigned, current, running, changedAtMs }) => {
+      const isComplete = assigned === this.#fleet.poweredOnCount && current === tasks && running === tasks;
+      if (!isComplete || Date.now() - changedAtMs < QUIET_MS) {
+        return false;
+      }
+      const differences = await this.#fleet.verify(this.#follower.client);
+      if (differences.length > 0) {
+        console.error(`${String(differences.length)} differences, such as ${differences[0] ?? ''}`);
+        await sleep(QUIET_MS);
+      }
+      return differences.length === 0 && (await this.#totals()).changedAtMs === changedAtMs;
+    });
+  }
+
+  async #totals(): Promise<AgentTotals> {
+    const totals = await this.#fleet.totals(imageOf(this.#release), this.#sinceMs);
+    this.#lagMs = Math.max(this.#lagMs, totals.lagMs);
+    if (Date.now() - this.#progressAtMs >= PROGRESS_MS) {
+      this.#progressAtMs = Date.now();
+      console.error(
+        `${String(totals.assigned)} agents connected, ${String(totals.current)} tasks up to date`,
+      );
+    }
+    return totals;
+  }
+
+  async #until(isDone: (totals: AgentTotals) => boolean | Promise<boolean>): Promise<AgentTotals> {
+    let totals: AgentTotals | undefined;
+    const check = async (): Promise<boolean> => isDone((totals = await this.#totals()));
+    if (!(await pollUntil(check, { timeoutMs: this.#options.timeoutMs, intervalMs: POLL_MS }))) {
+      const { peakBytes, blockCpuMs } = await this.#leader.call('sample');
+      const falseDown = this.#fleet.falseTimeouts.size;
+      throw new Error(`no convergence: ${JSON.stringify({ ...totals, falseDown, peakBytes, blockCpuMs })}`);
+    }
+    return present(totals, 'the totals');
+  }
+}
