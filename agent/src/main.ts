@@ -2,4 +2,4 @@ import { limitNewSpace } from './supervise/heap/heap-flags.ts';
 
 // This may re-execute the process. Loading the program is the slowest part of startup, so it comes afterwards.
 limitNewSpace();
-await import('./program.ts');
+void import('./program.ts');

@@ -192,6 +192,8 @@ export class Swarmd {
         networks: attachments,
         idMap,
         onLogProblems: logConditions(this.#conditions),
+        onImageGcFailure: (params: Record<string, string> | undefined) =>
+          this.#conditions.set('imageGcFailed', params),
         log: this.#log.child({ component: 'engine' }),
       }),
     );

@@ -6,7 +6,7 @@ import { SwarmError, tryParseJson } from '@skep/kernel';
 import { formatReference, parseReference, type ImageReference } from '@skep/oci';
 import type { BuildJob } from '@skep/wire';
 
-import type { ImageApi } from '../engine/api/image-api.ts';
+import type { ImageApi, TagOptions } from '../engine/api/image-api.ts';
 import { decideTag, type TagAssignment } from './tag-rules.ts';
 
 const ASSIGNMENTS_MAX = 10_000;
@@ -15,6 +15,8 @@ const Assignments = z.array(z.tuple([z.string(), z.object({ owner: z.string(), i
 
 export interface TagRequest {
   readonly job: BuildJob;
+  /** Undefined for an upload, which cannot be built again. */
+  readonly builtFor?: TagOptions['builtFor'];
   readonly isInRegistry: (reference: ImageReference) => Promise<boolean>;
 }
 
@@ -69,12 +71,15 @@ export class ImageTagger {
       for (const { imageId, tags } of images) {
         for (const tag of tags.filter((each) => !denied.has(each))) {
           const name = formatReference(parseTag(tag));
-          await this.#images.tag(imageId, name);
+          await this.#images.tag(imageId, name, { builtFor: request.builtFor });
           this.#assignments.delete(name);
           this.#assignments.set(name, { owner: request.job.tagOwner, imageId });
         }
       }
-      await writeFileAtomically(this.#path, JSON.stringify([...this.#assignments].slice(-ASSIGNMENTS_MAX)));
+      for (const oldest of [...this.#assignments.keys()].slice(0, -ASSIGNMENTS_MAX)) {
+        this.#assignments.delete(oldest);
+      }
+      await writeFileAtomically(this.#path, JSON.stringify([...this.#assignments]));
       return denied;
     });
   }

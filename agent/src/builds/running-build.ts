@@ -82,7 +82,8 @@ export class RunningBuild {
     try {
       const images = options === undefined ? await this.#load() : [await this.#build(options, scratch)];
       signal.throwIfAborted();
-      return await this.#tag(images);
+      const builtFor = this.#job.stack === undefined ? 'cluster' : 'stack';
+      return await this.#tag(images, options && builtFor);
     } catch (error: unknown) {
       throw signal.aborted ? signal.reason : error;
     } finally {
@@ -157,8 +158,8 @@ export class RunningBuild {
     return { imageId, tags };
   }
 
-  async #tag(images: readonly TaggedImage[]): Promise<BuiltImage[]> {
-    const denied = await this.#ports.tagger.assign(images, this.#tagRequest());
+  async #tag(images: readonly TaggedImage[], builtFor: TagRequest['builtFor']): Promise<BuiltImage[]> {
+    const denied = await this.#ports.tagger.assign(images, { ...this.#tagRequest(), builtFor });
     const built: BuiltImage[] = [];
     for (const { imageId, tags } of images) {
       for (const tag of tags) {

@@ -46,6 +46,8 @@ describe('readCommandLine', () => {
     [['--image-gc=80:90'], '--image-gc "80:90": must be off or HIGH:LOW, with 0 < LOW < HIGH <= 100'],
     [['--image-gc=101:90'], '--image-gc'],
     [['--image-gc=90'], '--image-gc'],
+    [['--image-gc-age=7'], 'must be off or a duration of at least 1s'],
+    [['--build-cache-size=0'], 'must be a size of at least 1m'],
     [['--log-driver=splunk'], '--log-driver "splunk": must be one of fluentd, gelf'],
     [['--log-driver=gelf'], '--log-driver: gelf-address is a required parameter; use udp://HOST:PORT'],
     [['--log-opt=tag=x', '--log-opt=max-size=big'], "--log-opt: invalid value 'big' for log opt 'max-size'"],
@@ -61,6 +63,8 @@ describe('readCommandLine', () => {
     [[], { highPercent: 90, lowPercent: 80 }],
     [['--image-gc=70:60'], { highPercent: 70, lowPercent: 60 }],
     [['--image-gc=off'], { highPercent: 0, lowPercent: 0 }],
+    [[], { maxAgeMs: 7 * 86_400_000 }],
+    [['--image-gc-age=off'], { maxAgeMs: 0 }],
   ])('parses the image garbage collection thresholds from %j', (args, imageGc) => {
     expect(readCommandLine(args)).toMatchObject({ config: { imageGc } });
   });

@@ -1,12 +1,14 @@
+import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 
 import { proxiesOf } from '@skep/io/proxy';
 import { SwarmError, VERSION, defined } from '@skep/kernel';
 import { DEFAULT_DOMAIN } from '@skep/oci';
+import { NODE_FILE } from '@skep/wire';
 
 import { readFlags } from './flags.ts';
-import { MIRROR, bytesOf, parsePairs, parseWatermarks } from './options.ts';
+import { MIRROR, bytesOf, durationOf, parsePairs, parseWatermarks } from './options.ts';
 import type { RawSettings } from './raw-settings.ts';
 import { describeSettings, mergeSettings, type FlagValues, type Settings } from './settings.ts';
 
@@ -111,8 +113,9 @@ function configOf(
     dns: flags.dns,
     labels: parsePairs(flags.label),
     parallelStarts: flags['parallel-starts'],
-    /** Disk usage of the data root, in percent, at which image garbage collection starts and stops. 0 disables it. */
-    imageGc: parseWatermarks(flags['image-gc']),
+    /** The disk usage in percent at which garbage collection starts and stops, and its maximum age. 0 disables each. */
+    imageGc: { ...parseWatermarks(flags['image-gc']), maxAgeMs: durationOf(flags['image-gc-age']) },
+    buildCacheBytesMax: bytesOf(flags['build-cache-size']),
     /** Port that serves images to other nodes. 0 disables it. */
     imagePort: flags['image-port'],
     /** UDP port for encrypted overlay networks. 0 disables them on this node. */
@@ -148,7 +151,9 @@ export function engineSettings(config: AgentConfig) {
       proxies: config.proxies,
     },
     pluginDirectories: config.pluginDirectories,
-    imageWatermarks: config.imageGc,
+    imageGc: config.imageGc,
+    buildCacheBytesMax: config.buildCacheBytesMax,
+    isSwarmMember: () => existsSync(join(agentPaths(config).nodeDir, NODE_FILE.state)),
     logging: config.logging,
   };
 }

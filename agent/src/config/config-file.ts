@@ -57,7 +57,10 @@ export async function parseConfigFile(path: string, bytes: Uint8Array): Promise<
   if (text === undefined) {
     return { settings: [], problems: [`${path}: not valid UTF-8 or UTF-16: save the file as UTF-8`] };
   }
-  // Loaded lazily: most hosts have no configuration file.
+  // The installed file has only comments, and the YAML parser takes 1 MB.
+  if (/^(?: *(?:#.*)?\n)*$/.test(text)) {
+    return { settings: [], problems: [] };
+  }
   const { readSettings } = await import('./yaml-settings.ts');
   return readSettings(path, text);
 }

@@ -114,9 +114,15 @@ export const OPTION_HELP: Readonly<Record<OptionName, OptionHelp>> = {
   'image-gc': {
     value: 'HIGH:LOW|off',
     description:
-      'Disk usage thresholds in percent for image garbage collection. At HIGH, unused images are removed until usage falls to LOW. ' +
+      'Disk usage thresholds in percent for image garbage collection. At HIGH, unused images and build cache are removed until usage falls to LOW. ' +
       'A node at or above HIGH with less than 4 GiB free receives no new tasks',
   },
+  'image-gc-age': {
+    value: 'DURATION|off',
+    description:
+      'Time after their last use at which obsolete images and build cache are removed, at any disk usage',
+  },
+  'build-cache-size': { value: 'SIZE', description: 'Size limit of the build cache' },
   'wireguard-port': {
     value: 'PORT',
     description:

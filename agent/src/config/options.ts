@@ -3,7 +3,7 @@ import type { ParseArgsOptionDescriptor } from 'node:util';
 import { z } from 'zod';
 
 import { parseProxy } from '@skep/io/proxy';
-import { parseBytes, parseListenAddress } from '@skep/kernel';
+import { parseBytes, parseDurationMs, parseListenAddress } from '@skep/kernel';
 import { LOG_DRIVER_NAMES } from '@skep/model';
 import { IMAGE_PORT_DEFAULT } from '@skep/wire';
 
@@ -79,6 +79,14 @@ export const Flags = z.strictObject({
       (text) => text === 'off' || areWatermarks(text),
       'must be off or HIGH:LOW, with 0 < LOW < HIGH <= 100',
     ),
+  'image-gc-age': z
+    .string()
+    .refine((text) => text === 'off' || durationOf(text) >= 1000, 'must be off or a duration of at least 1s')
+    .default('7d'),
+  'build-cache-size': z
+    .string()
+    .refine((text) => bytesOf(text) >= 1024 ** 2, 'must be a size of at least 1m')
+    .default('10g'),
   'wireguard-port': OptionalPort.default(WIREGUARD_PORT_DEFAULT),
   'image-port': OptionalPort.default(IMAGE_PORT_DEFAULT),
   'image-rate': z
@@ -128,6 +136,12 @@ export function parseWatermarks(text: string): { readonly highPercent: number; r
 /** Returns 0 for an invalid size. */
 export function bytesOf(text: string): number {
   const parsed = parseBytes(text);
+  return parsed.ok ? parsed.value : 0;
+}
+
+/** Returns a duration in milliseconds, or 0 if the text is not one. */
+export function durationOf(text: string): number {
+  const parsed = parseDurationMs(text);
   return parsed.ok ? parsed.value : 0;
 }
 

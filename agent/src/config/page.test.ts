@@ -79,6 +79,8 @@ const LINKS: Readonly<Partial<Record<OptionName, string>>> = {
   'https-proxy': '[HTTP proxies](../containers.md#http-proxies)',
   'log-driver': '[Log drivers](../operations/log-drivers.md#node-defaults)',
   'image-gc': '[Garbage collection](../images.md#garbage-collection)',
+  'image-gc-age': '[Garbage collection](../images.md#garbage-collection)',
+  'build-cache-size': '[Build cache](../builds.md#build-cache)',
   'wireguard-port': '[Encrypted networks](../encrypted-networks.md)',
   'image-port': '[Image port and bandwidth](../images.md#image-port-and-bandwidth)',
   'userns-remap': '[User namespaces](../containers.md#user-namespaces---userns-remap)',

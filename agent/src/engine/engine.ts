@@ -5,8 +5,9 @@ import { release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
+import { pollTimers } from '@skep/io/timers';
 import { WriteRetry } from '@skep/io/write-retry';
-import { newObjectId } from '@skep/kernel';
+import { every, newObjectId } from '@skep/kernel';
 import {
   ArchivePool,
   DEFAULT_DOMAIN,
@@ -49,8 +50,8 @@ import { recover } from './engine-recovery.ts';
 import { chooseRuntime, findRuntimes, requireConmon } from './engine-runtimes.ts';
 import { openVolumes } from './engine-volumes.ts';
 import { ExecManager } from './exec/exec-manager.ts';
-import type { Watermarks } from './image/gc-policy.ts';
-import { ImageCollector, WATERMARKS_DEFAULT } from './image/image-collector.ts';
+import { GC_DEFAULTS, type GcSettings } from './image/gc-policy.ts';
+import { ImageCollector } from './image/image-collector.ts';
 import { ImageExchange } from './image/image-exchange.ts';
 import { ImageManager } from './image/image-manager.ts';
 import { emptyScratch } from './image/scratch.ts';
@@ -79,7 +80,6 @@ import type { LocalVolumes } from './volume/local/local-volumes.ts';
 const CHECK_INTERVAL_MS = 2000;
 /** Number of containers to check before yielding to the event loop. */
 const CHECK_BATCH_SIZE = 50;
-const COLLECTION_INTERVAL_MS = 60_000;
 const BUILD_CACHE_BYTES_DEFAULT = 10 * 1024 ** 3;
 
 export interface EngineOptions {
@@ -103,8 +103,11 @@ export interface EngineOptions {
   readonly idMap?: IdMap;
   /** Size limit of the build cache. Default: 10 GiB. */
   readonly buildCacheBytesMax?: number;
-  /** Disk usage thresholds for image garbage collection. Default: 90 and 80 percent. */
-  readonly imageWatermarks?: Partial<Watermarks>;
+  readonly imageGc?: Partial<GcSettings>;
+  /** Called when garbage collection cannot free enough space, and with undefined when that has ended. */
+  readonly onImageGcFailure?: (params: { readonly threshold: string } | undefined) => void;
+  /** Whether the host belongs to a swarm, whose services may need its images. */
+  readonly isSwarmMember?: () => boolean;
   /** Default: `json-file` without options. */
   readonly logging?: NodeLogging;
   /** Receives the current problems of log drivers every two seconds. */
@@ -130,10 +133,9 @@ export class Engine implements EngineApi {
   readonly #oom: OomMonitor;
   readonly #registries: RegistryConfig;
   readonly #engineId: string;
-  readonly #checkTimer: NodeJS.Timeout;
+  readonly #stopChecks: () => void;
   readonly #logs: LogRotation;
   readonly #collector: ImageCollector;
-  readonly #gcTimer: NodeJS.Timeout;
 
   private constructor(context: EngineContext, options: EngineOptions, engineId: string) {
     const registries = options.registries ?? {};
@@ -162,7 +164,7 @@ export class Engine implements EngineApi {
         execs.containerEnded(entry.record.id);
       },
     });
-    const exchange = new ImageExchange(context);
+    const exchange = new ImageExchange(context, options.isSwarmMember);
     this.shared = exchange;
     this.images = new ImageManager(context, registries, { exchange, containers });
     this.builds = new ImageBuilds({
@@ -180,24 +182,18 @@ export class Engine implements EngineApi {
     this.#logs = new LogRotation((containerId, err) => {
       context.log.warn({ err, containerId }, 'failed to rotate a container log');
     });
-    this.#checkTimer = setInterval(() => {
+    this.#stopChecks = every(pollTimers, CHECK_INTERVAL_MS, () => {
       void this.#checkContainers();
       const problems = this.#lifecycle.logs.check();
       options.onLogProblems?.(problems);
-    }, CHECK_INTERVAL_MS);
-    this.#checkTimer.unref();
-    const watermarks = { ...WATERMARKS_DEFAULT, ...options.imageWatermarks };
-    this.#collector = new ImageCollector(context, watermarks, {
-      measure: options.measureDisk,
-      spare: async (imageIds) => exchange.cluster?.spare(imageIds),
-      pruneBuildCache: () => this.builds.pruneCache({ isPrunable: ({ kind }) => kind === 'step' }),
     });
-    this.#gcTimer = setInterval(() => {
-      this.collectImages().catch((err: unknown) => {
-        context.log.error({ err }, 'image garbage collection failed');
-      });
-    }, COLLECTION_INTERVAL_MS);
-    this.#gcTimer.unref();
+    const gc = { ...GC_DEFAULTS, ...options.imageGc };
+    this.#collector = new ImageCollector(context, gc, {
+      exchange,
+      builds: this.builds,
+      measure: options.measureDisk,
+      onFailure: options.onImageGcFailure,
+    });
   }
 
   /**
@@ -274,13 +270,14 @@ export class Engine implements EngineApi {
     await recover(context, engine.#lifecycle);
     await engine.freezer.recover();
     context.exits.start();
+    engine.#collector.start();
     engine.#warmUp();
     return engine;
   }
 
-  /** Removes unused images if disk usage is above the high watermark, and returns their IDs. Runs every minute. */
+  /** Runs garbage collection now, and returns the IDs of the removed images. */
   collectImages(): Promise<readonly string[]> {
-    return this.#collector.run();
+    return this.#collector.run(true);
   }
 
   hostUsage(): Promise<HostMetrics> {
@@ -364,9 +361,9 @@ export class Engine implements EngineApi {
 
   async close(): Promise<void> {
     await this.freezer.close();
-    clearInterval(this.#checkTimer);
+    this.#stopChecks();
     this.#logs.close();
-    clearInterval(this.#gcTimer);
+    await this.#collector.stop();
     this.#context.exits.stop();
     this.#health.close();
     this.#oom.close();

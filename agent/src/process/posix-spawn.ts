@@ -23,7 +23,8 @@ const WNOHANG = 1;
 const STANDARD_DESCRIPTORS: readonly number[] = [0, 1, 2];
 const NO_SIGNALS = Buffer.alloc(SIGNAL_SET_BYTES);
 const ALL_SIGNALS = Buffer.alloc(SIGNAL_SET_BYTES, 0xff);
-const REAP_DELAYS_MS: readonly number[] = [1, 10, 100, 1000];
+/** The last delay repeats, and some programs run as long as swarmd. */
+const REAP_DELAYS_MS: readonly number[] = [1, 10, 100, 1000, 1000, 10_000];
 
 export interface ProgramRequest {
   /** A path, or a name to look up in the PATH of `environment`. */

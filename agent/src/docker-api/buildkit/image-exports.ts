@@ -116,7 +116,7 @@ async function tagImage(
   // Only a build with such options needs the image's platform.
   const pushFormat = pushFormatOf(attrs) && pushFormatOf(attrs, await engine.images.inspect(imageId));
   for (const reference of references) {
-    await engine.images.tag(imageId, reference, pushFormat);
+    await engine.images.tag(imageId, reference, { pushFormat });
   }
   return references;
 }

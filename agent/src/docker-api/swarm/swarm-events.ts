@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
-import { setTimeout as delay } from 'node:timers/promises';
+import { dirname } from 'node:path';
 
 import { API_PREFIX, STREAM_PATH, type StreamClientFrame, type StreamServerFrame } from '@skep/contract';
+import { pollTimers, processTimers, sleep } from '@skep/io/timers';
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 import { WebSocket } from 'ws';
@@ -13,6 +14,8 @@ import { SwarmEventTracker } from './event-tracker.ts';
 
 /** Bounds the delay until a started or restarted manager is detected. */
 const RETRY_MS = 200;
+/** For a host that has never run a manager. The directory of the socket is created before a manager starts. */
+const WORKER_RETRY_MS = 1_000;
 
 export interface SwarmEventsOptions {
   readonly managerSocket: string;
@@ -40,7 +43,9 @@ async function followWithRetry(options: SwarmEventsOptions, signal: AbortSignal)
     if (existsSync(options.managerSocket)) {
       await followOnce(options, tracker, signal);
     }
-    await delay(RETRY_MS, undefined, { signal, ref: false }).catch(() => undefined);
+    await (existsSync(dirname(options.managerSocket))
+      ? sleep(RETRY_MS, { signal, timers: processTimers })
+      : sleep(WORKER_RETRY_MS, { signal, timers: pollTimers }));
   }
 }
 

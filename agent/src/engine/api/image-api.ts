@@ -20,6 +20,13 @@ export interface TransferProgress {
 
 export type ProgressListener = (progress: TransferProgress) => void;
 
+export interface TagOptions {
+  /** How the new name is pushed. The default is that of the source name. */
+  readonly pushFormat?: PushFormat | undefined;
+  /** Set by the build of a stack, or another build through a manager. Garbage collection may remove such a tag. */
+  readonly builtFor?: 'stack' | 'cluster' | undefined;
+}
+
 export interface PullOptions {
   readonly credentials?: RegistryCredentials;
   /** For example `linux/arm64/v8`. Default: the host's platform. */
@@ -184,13 +191,12 @@ export interface ImageApi {
     imageIds: readonly string[],
     includesPulled?: boolean,
   ): Promise<{ readonly ids: readonly string[]; readonly isConfirmed: boolean }>;
-  /** True when the reference or id is in the local store. */
+  /** True when the reference or id is in the local store. This counts as a use, so the image is still there for the caller. */
   has(ref: string): Promise<boolean>;
   list(): Promise<readonly ImageSummary[]>;
   inspect(ref: string): Promise<ImageDetails>;
   history(ref: string): Promise<readonly ImageHistoryEntry[]>;
-  /** `pushFormat` sets how the new name is pushed. The default is that of the name `ref`. */
-  tag(ref: string, reference: string, pushFormat?: PushFormat): Promise<void>;
+  tag(ref: string, reference: string, options?: TagOptions): Promise<void>;
   remove(ref: string, options?: { readonly force?: boolean }): Promise<ImageRemoval>;
   prune(options?: {
     /** Also prune tagged images that no container uses. */

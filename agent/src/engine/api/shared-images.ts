@@ -1,3 +1,5 @@
+import type { FileHandle } from 'node:fs/promises';
+
 import type { ImagePeer } from '@skep/oci';
 import type { NodeImage } from '@skep/wire';
 
@@ -8,8 +10,10 @@ export type ResolvedImage = Awaited<ReturnType<ImageApi['resolveDigest']>>;
 
 /** A manifest, config or layer in the local content store. */
 export interface LocalBlob {
-  readonly path: string;
   readonly sizeBytes: number;
+  open(): Promise<FileHandle>;
+  /** Returns the number of readable bytes once it exceeds `offset`. Rejects if the blob's download fails first. */
+  lengthBeyond(offset: number): Promise<number>;
   /** Set only for a manifest. */
   readonly mediaType?: string | undefined;
   /** The image's digest references in registries. Set only for a manifest. */
@@ -28,8 +32,8 @@ export interface ImageAtNodes {
 /** Transfers images between this engine and other nodes. */
 export interface SharedImages {
   list(): readonly NodeImage[];
-  /** Returns a local blob, if present. A layer is available before the rest of its image has been downloaded. */
-  findBlob(digest: string): Promise<LocalBlob | undefined>;
+  /** Returns a blob that is stored or is being downloaded. Waits up to `waitMs` for its download to start. */
+  findBlob(digest: string, waitMs?: number): Promise<LocalBlob | undefined>;
   /** Downloads an image from several nodes in parallel. Calls `failed` for each node whose transfer failed. */
   fetch(
     image: ImageAtNodes,
@@ -39,6 +43,13 @@ export interface SharedImages {
   describe(image: ImageAtNodes): Promise<ResolvedImage>;
   /** Sets the cluster to share images with, or undefined for none. */
   join(cluster: ClusterImages | undefined): void;
+}
+
+/** What the cluster needs of a node's images. The sets hold image IDs. See `SpareImagesResponse`. */
+export interface ImageNeeds {
+  readonly spare: ReadonlySet<string>;
+  readonly unneeded: ReadonlySet<string>;
+  readonly superseded: ReadonlySet<string>;
 }
 
 /** The cluster operations that the engine needs to share images. */
@@ -59,9 +70,6 @@ export interface ClusterImages {
   resolve(reference: string): Promise<ResolvedImage | undefined>;
   /** Resolves once the current local images have been reported to the leader, or the report has failed. */
   flushed(): Promise<void>;
-  /**
-   * Returns the images whose local copy the cluster does not need, or undefined if no leader responds. See
-   * `spareImages` for `isRequested`.
-   */
-  spare(imageIds: readonly string[], isRequested?: boolean): Promise<ReadonlySet<string> | undefined>;
+  /** Returns undefined if no leader responds. See `spareImages` for `isRequested`. */
+  needs(imageIds: readonly string[], isRequested?: boolean): Promise<ImageNeeds | undefined>;
 }

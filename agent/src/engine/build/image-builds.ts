@@ -116,10 +116,15 @@ export class ImageBuilds implements BuildApi {
     const { context } = this.#builder;
     return this.#start(request, async (build) => {
       const { image, isNew, epochMs } = await buildImage(build);
+      const builtFor = request.deployedImages === undefined ? undefined : 'stack';
       for (const tag of tags) {
-        await context.images.tag(image.id, formatReference(tag));
+        await context.images.tag(image.id, formatReference(tag), { builtFor });
         const attributes = { name: familiarReference(tag) };
         context.events.publish({ kind: 'image', action: 'tag', actorId: image.id, attributes });
+      }
+      if (builtFor === 'stack') {
+        // A stack that may not assign the tag runs the image by digest.
+        await context.images.clearAnonymous(image.id);
       }
       return { imageId: image.id, isNew, epochMs, tags: tags.map(familiarReference) };
     });
@@ -228,10 +233,15 @@ export class ImageBuilds implements BuildApi {
     const records = await this.#records();
     const oldest = (keepBytes: number): readonly BuildCacheRecord[] =>
       planCachePrune(records, { all: true, keepBytes, isPrunable: () => true });
+    const evict = async (chosen: readonly BuildCacheRecord[]): Promise<void> => {
+      const removed = await this.#remove(chosen);
+      const fields = { records: removed.length, reclaimedBytes: sizeOf(removed), cause: 'cache size' };
+      this.#builder.context.log.info(fields, 'removed unused build cache');
+    };
     if (sizeOf(records) > this.#cacheBytesMax) {
-      await this.#remove(oldest(this.#cacheBytesMax * PRUNE_TARGET_SHARE));
+      await evict(oldest(this.#cacheBytesMax * PRUNE_TARGET_SHARE));
     } else if (records.length > CACHE_RECORDS_MAX) {
-      await this.#remove(oldest(0).slice(0, records.length - CACHE_RECORDS_MAX * PRUNE_TARGET_SHARE));
+      await evict(oldest(0).slice(0, records.length - CACHE_RECORDS_MAX * PRUNE_TARGET_SHARE));
     } else {
       await this.#builder.steps.collectReplaced();
     }

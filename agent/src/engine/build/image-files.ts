@@ -29,7 +29,7 @@ export class ImageViews {
   async open(imageId: string, viewId: string): Promise<ImageFiles> {
     const { images, paths, pool } = this.#context;
     const image = images.get(imageId);
-    const release = images.pin(chainIds(image.config.diffIds));
+    const release = images.pin([image.id, ...chainIds(image.config.diffIds)]);
     const root = join(paths.views, viewId);
     const directory = join(root, 'files');
     const close = async (): Promise<void> => {

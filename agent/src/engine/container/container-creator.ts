@@ -73,7 +73,9 @@ export async function createContainer(
   const mounted = (given.mounts ?? []).flatMap((mount) =>
     mount.type === 'image' ? [context.images.get(mount.source)] : [],
   );
-  const release = context.images.pin([image, ...mounted].flatMap(({ config }) => chainIds(config.diffIds)));
+  const release = context.images.pin(
+    [image, ...mounted].flatMap((each) => [each.id, ...chainIds(each.config.diffIds)]),
+  );
   const paths = context.paths.container(id);
   try {
     const layers = context.images

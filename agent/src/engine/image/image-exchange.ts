@@ -1,3 +1,5 @@
+import { open } from 'node:fs/promises';
+
 import { unwrap } from '@skep/kernel';
 import {
   PeerClient,
@@ -20,6 +22,7 @@ import type {
   ClusterImages,
   LocalBlob,
   ImageAtNodes,
+  ImageNeeds,
   ResolvedImage,
   SharedImages,
 } from '../api/shared-images.ts';
@@ -29,10 +32,18 @@ import { isOnlyOnNodes, shouldTryPeers, fetchedImageNames, toNodeImage } from '.
 /** Serves this engine's images to other nodes and pulls images from them. */
 export class ImageExchange implements SharedImages {
   readonly #context: Pick<EngineContext, 'images' | 'events'>;
+  readonly #isMember: () => boolean;
   #cluster: ClusterImages | undefined;
 
-  constructor(context: Pick<EngineContext, 'images' | 'events'>) {
+  /** @param isMember whether the host belongs to a swarm, which it may not have connected to yet. */
+  constructor(context: Pick<EngineContext, 'images' | 'events'>, isMember: () => boolean = () => false) {
     this.#context = context;
+    this.#isMember = isMember;
+  }
+
+  /** False also on a member of a swarm that is still starting, or is locked. */
+  get isStandalone(): boolean {
+    return this.#cluster === undefined && !this.#isMember();
   }
 
   /** Undefined outside a swarm. */
@@ -56,37 +67,43 @@ export class ImageExchange implements SharedImages {
 
   /** See {@link ImageApi.lastCopies}. */
   async lastCopies(imageIds: readonly string[], includesPulled = false): ReturnType<ImageApi['lastCopies']> {
-    const cluster = this.#cluster;
     const localOnly = imageIds.filter((id) => !this.#context.images.canPullAgain(id));
     const ids = includesPulled ? imageIds : localOnly;
-    if (cluster === undefined || ids.length === 0) {
+    if (this.isStandalone || ids.length === 0) {
       return { ids: [], isConfirmed: true };
     }
-    // The leader considers an image spare only after it has been reported.
-    await cluster.flushed();
-    const spare = await cluster.spare(ids, true);
+    const spare = (await this.needs(ids, true))?.spare;
     return {
       ids: spare === undefined ? localOnly : ids.filter((id) => !spare.has(id)),
       isConfirmed: spare !== undefined,
     };
   }
 
-  async findBlob(digest: string): Promise<LocalBlob | undefined> {
+  /** See {@link ClusterImages.needs}. */
+  async needs(imageIds: readonly string[], isRequested = false): Promise<ImageNeeds | undefined> {
+    // The leader considers an image spare only after it has been reported.
+    await this.#cluster?.flushed();
+    return this.#cluster?.needs(imageIds, isRequested);
+  }
+
+  async findBlob(digest: string, waitMs = 0): Promise<LocalBlob | undefined> {
     const { images } = this.#context;
-    const sizeBytes = await images.content.size(digest);
+    const { content } = images;
+    // Subscribe first: a short download could start and end while the store is checked.
+    const incoming = content.incoming.find(digest, waitMs);
+    const sizeBytes = await content.size(digest);
     if (sizeBytes === undefined) {
-      return undefined;
+      return incoming;
     }
-    const path = images.content.blobPath(digest);
     const image = images.findManifest(digest);
-    return image === undefined
-      ? { path, sizeBytes }
-      : {
-          path,
-          sizeBytes,
-          mediaType: image.manifest.mediaType,
-          registryNames: images.registryNamesOf(image.id),
-        };
+    // Another node is about to pull it.
+    images.markUsed(image?.id);
+    return {
+      sizeBytes,
+      open: () => open(content.blobPath(digest)),
+      lengthBeyond: () => Promise.resolve(sizeBytes),
+      ...(image && { mediaType: image.manifest.mediaType, registryNames: images.registryNamesOf(image.id) }),
+    };
   }
 
   async fetch(
@@ -116,7 +133,7 @@ export class ImageExchange implements SharedImages {
       return this.#completePull(requested, stored, before);
     } finally {
       client.failed.forEach((nodeId) => options.failed?.(nodeId));
-      await client.close();
+      client.close();
     }
   }
 
@@ -142,7 +159,7 @@ export class ImageExchange implements SharedImages {
           : [platformOf(unwrap(parseImageConfig(await client.getDocument(parsed.config.digest))))];
       return { digest: manifest, mediaType: parsed.mediaType, sizeBytes: bytes.length, platforms };
     } finally {
-      await client.close();
+      client.close();
     }
   }
 
@@ -165,6 +182,7 @@ export class ImageExchange implements SharedImages {
       return undefined;
     }
     // Other nodes are about to request it.
+    images.markUsed(image.id);
     await cluster.flushed();
     const { manifestDigest: digest, manifest, config } = image;
     const sizeBytes = (await images.content.size(digest)) ?? 0;

@@ -27,7 +27,6 @@ import {
   type ImageConfig,
   type ImageReference,
   type Platform,
-  type PushFormat,
   type RegistryConfig,
   type StoredImage,
 } from '@skep/oci';
@@ -45,6 +44,7 @@ import type {
   PullOptions,
   PullResult,
   RegistryCredentials,
+  TagOptions,
 } from '../api/image-api.ts';
 import type { ResolvedImage } from '../api/shared-images.ts';
 import { mountPointPaths } from '../container/rootfs/diff.ts';
@@ -212,7 +212,9 @@ export class ImageManager implements ImageApi {
   }
 
   async has(ref: string): Promise<boolean> {
-    return Promise.resolve(this.#context.images.find(ref) !== undefined);
+    const image = this.#context.images.find(ref);
+    this.#context.images.markUsed(image?.id);
+    return Promise.resolve(image !== undefined);
   }
 
   async list(): Promise<readonly ImageSummary[]> {
@@ -249,7 +251,7 @@ export class ImageManager implements ImageApi {
     return Promise.resolve(entries.reverse());
   }
 
-  async tag(ref: string, text: string, format?: PushFormat): Promise<void> {
+  async tag(ref: string, text: string, options: TagOptions = {}): Promise<void> {
     const image = this.#context.images.get(ref);
     const reference = unwrap(parseReference(text));
     if (reference.digest !== undefined) {
@@ -264,7 +266,8 @@ export class ImageManager implements ImageApi {
     const source = parseReference(ref);
     const inherited = source.ok ? this.#context.images.reference(formatReference(source.value)) : undefined;
     await this.#context.images.tag(image.id, formatReference(reference), {
-      pushFormat: format ?? inherited?.pushFormat,
+      ...options,
+      pushFormat: options.pushFormat ?? inherited?.pushFormat,
     });
     this.#publish('tag', image.id, familiarReference(reference));
   }

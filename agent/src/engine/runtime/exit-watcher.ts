@@ -1,8 +1,9 @@
-import { readFileSync, rmSync, statSync, watch, type FSWatcher } from 'node:fs';
-import { readdir } from 'node:fs/promises';
+import { readFileSync, readdirSync, rmSync, statSync, watch, type FSWatcher } from 'node:fs';
 import { join } from 'node:path';
 
 import { isErrno } from '@skep/io/fs';
+import { pollTimers } from '@skep/io/timers';
+import { every } from '@skep/kernel';
 
 const SWEEP_INTERVAL_MS = 2000;
 
@@ -20,7 +21,7 @@ export class ExitWatcher {
   readonly #directory: string;
   readonly #listener: (containerId: string) => void;
   #watcher: FSWatcher | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #stopSweeps: (() => void) | undefined;
 
   constructor(directory: string, listener: (containerId: string) => void) {
     this.#directory = directory;
@@ -33,15 +34,12 @@ export class ExitWatcher {
         this.#listener(name);
       }
     });
-    this.#timer = setInterval(() => {
-      void this.#sweep();
-    }, SWEEP_INTERVAL_MS);
-    this.#timer.unref();
+    this.#stopSweeps = every(pollTimers, SWEEP_INTERVAL_MS, () => this.#sweep());
   }
 
   stop(): void {
     this.#watcher?.close();
-    clearInterval(this.#timer);
+    this.#stopSweeps?.();
   }
 
   /**
@@ -68,9 +66,14 @@ export class ExitWatcher {
     rmSync(join(this.#directory, containerId), { force: true });
   }
 
-  async #sweep(): Promise<void> {
-    // After an error, such as a lack of file descriptors, the next sweep tries again.
-    for (const name of await readdir(this.#directory).catch(() => [])) {
+  #sweep(): void {
+    let names: string[] = [];
+    try {
+      names = readdirSync(this.#directory);
+    } catch {
+      // After an error, such as a lack of file descriptors, the next sweep tries again.
+    }
+    for (const name of names) {
       if (/^[0-9a-f]{64}$/.test(name)) {
         this.#listener(name);
       }

@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 
 import { expect, test } from 'vitest';
 
-import { EXPOSE_GC_FLAG, SEMI_SPACE_FLAG } from './heap-flags.ts';
+import { SEMI_SPACE_FLAG } from './heap-flags.ts';
 
 test.each(['bin/swarmd', 'npm/start.sh', 'systemd/skep.service'])(
-  'packaging/%s passes the heap flags, so swarmd does not re-execute',
+  'packaging/%s passes the heap flag, so swarmd does not re-execute',
   (file) => {
     const text = readFileSync(new URL(`../../../../packaging/${file}`, import.meta.url), 'utf8');
-    expect(text).toContain(` ${SEMI_SPACE_FLAG} ${EXPOSE_GC_FLAG} `);
+    expect(text).toContain(` ${SEMI_SPACE_FLAG} `);
   },
 );

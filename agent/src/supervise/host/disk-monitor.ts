@@ -4,8 +4,9 @@ import { join } from 'node:path';
 
 import type { Logger } from 'pino';
 
-import { usedPercent } from '../../engine/image/gc-policy.ts';
-import { WATERMARKS_DEFAULT } from '../../engine/image/image-collector.ts';
+import { pollTimers } from '@skep/io/timers';
+
+import { GC_DEFAULTS, usedInodesPercent, usedPercent } from '../../engine/image/gc-policy.ts';
 import type { NodeConditions } from '../../worker/report/node-conditions.ts';
 
 const CHECK_MS = 2_000;
@@ -26,12 +27,10 @@ interface Pressure {
 /** The resource that a file system is short of. `wasShort` selects the thresholds at which pressure ends. */
 function pressureOf(disk: DiskSample, highPercent: number, wasShort: boolean): Pressure | undefined {
   // A watermark of 0 only turns off image collection. Few file systems reach exactly 100%.
-  const watermark = Math.min(99, highPercent === 0 ? WATERMARKS_DEFAULT.highPercent : highPercent);
-  // Some file systems, such as btrfs, have no fixed number of inodes and report 0.
-  const inodes = disk.files === 0 ? 0 : (1 - disk.ffree / disk.files) * 100;
+  const watermark = Math.min(99, highPercent === 0 ? GC_DEFAULTS.highPercent : highPercent);
   const usages = [
     { resource: 'space', percent: usedPercent(disk), free: disk.bavail * disk.bsize },
-    { resource: 'inodes', percent: inodes, free: disk.ffree },
+    { resource: 'inodes', percent: usedInodesPercent(disk), free: disk.ffree },
   ] as const;
   const short = usages.find(
     ({ resource, percent, free }) =>
@@ -54,7 +53,7 @@ export interface DiskMonitorOptions {
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
   #reported: (Pressure & { readonly path: string }) | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  #cancel: (() => void) | undefined;
 
   constructor(options: DiskMonitorOptions) {
     this.#options = options;
@@ -63,12 +62,19 @@ export class DiskMonitor {
   /** Resolves after the first check, so that the first session already reports the result. */
   async start(): Promise<void> {
     await this.check();
-    this.#timer = setTimeout(() => void this.check().then(() => this.#timer?.refresh()), CHECK_MS).unref();
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    this.#cancel = pollTimers.after(
+      CHECK_MS,
+      () => void this.check().then(() => this.#cancel && this.#schedule()),
+    );
   }
 
   stop(): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+    this.#cancel?.();
+    this.#cancel = undefined;
   }
 
   async check(): Promise<void> {

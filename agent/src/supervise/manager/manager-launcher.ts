@@ -23,6 +23,7 @@ import { withoutCoreDumps } from '../../process/core-dumps.ts';
 import { readFileOrEmpty } from '../../process/optional-files.ts';
 import { recordProcess, type ProcessRecord } from '../../process/process-record.ts';
 import type { ServiceUser } from '../../process/service-user.ts';
+import { rotateLog } from '../../proxy/proxy-logs.ts';
 import { SEMI_SPACE_FLAG } from '../heap/heap-flags.ts';
 import { findExitReason } from './exit-reason.ts';
 
@@ -40,6 +41,8 @@ export interface ManagerLauncher {
   launch(command: ManagerCommand): Promise<ProcessRecord>;
   /** Returns the manager's last error or log line. */
   exitReason(): Promise<string>;
+  /** Keeps the log of a running manager within its limit. The journal needs none. */
+  rotateLog?(): Promise<void>;
 }
 
 const LOG_BYTES_MAX = 16 * 1024 * 1024;
@@ -95,6 +98,12 @@ export class DetachedLauncher implements ManagerLauncher {
     return Promise.resolve(recordProcess(child.pid ?? 0));
   }
 
+  async rotateLog(): Promise<void> {
+    await rotateLog(this.#logFile, LOG_BYTES_MAX).catch((err: unknown) => {
+      this.#log.error({ err }, 'failed to rotate the log of the manager');
+    });
+  }
+
   exitReason(): Promise<string> {
     return Promise.resolve(findExitReason(readFileOrEmpty(this.#logFile)));
   }
@@ -117,7 +126,14 @@ function programRoot(program: string): string {
   return dirname(dirname(dirname(dirname(program))));
 }
 
-const INHERITED_VARIABLES = ['TZ', 'LANG', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'NODE_EXTRA_CA_CERTS'];
+const INHERITED_VARIABLES = [
+  'TZ',
+  'LANG',
+  'SSL_CERT_FILE',
+  'SSL_CERT_DIR',
+  'NODE_EXTRA_CA_CERTS',
+  'NODE_DEBUG',
+];
 
 /** Returns the minimal environment of the manager. */
 function managerEnvironment(): Record<string, string> {

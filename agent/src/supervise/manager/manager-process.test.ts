@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -7,7 +7,7 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { isProcessAlive, recordProcess, type ProcessRecord } from '../../process/process-record.ts';
-import type { ManagerCommand, ManagerLauncher } from './manager-launcher.ts';
+import { DetachedLauncher, type ManagerCommand, type ManagerLauncher } from './manager-launcher.ts';
 import { ManagerProcess, type ManagerProcessOptions } from './manager-process.ts';
 
 const ADDRESSES = { advertiseAddr: '10.0.0.1', listenAddr: '0.0.0.0:2377' };
@@ -128,4 +128,16 @@ test('passes the database URL in the environment, not in the arguments', async (
     SKEP_HELPER_HOME: expect.stringMatching(/\/data\/home$/),
   });
   expect(commands[0]?.flags((path) => path).join(' ')).not.toContain('MARKER');
+});
+
+test('rotates the log of a manager that keeps running', async () => {
+  const logFile = join(root, 'manager.log');
+  writeFileSync(logFile, '');
+  truncateSync(logFile, 17 * 1024 ** 2);
+  const detached = new DetachedLauncher({ runDir: root, logFile }, pino({ level: 'silent' }));
+  const manager = newManager({ launcher: { ...launcher, rotateLog: () => detached.rotateLog() } });
+  manager.start(ADDRESSES, { kind: 'run' });
+  await expect.poll(() => statSync(logFile).size, { timeout: 20_000 }).toBe(0);
+  expect(statSync(`${logFile}.1`).size).toBe(17 * 1024 ** 2);
+  await manager.detach();
 });

@@ -72,6 +72,7 @@ const STOP_GRACE_MS = 15_000;
 /** Startup counts as failed after this many consecutive early exits. */
 const FAILED_STARTS_MAX = 3;
 const WATCH_MS = 250;
+const ROTATION_INTERVAL_MS = 60_000;
 
 /**
  * Supervises the manager process of this host. The process outlives swarmd, and the next swarmd adopts it through the
@@ -275,8 +276,13 @@ export class ManagerProcess {
         adopted === undefined ? 'manager started' : 'adopted the running manager',
       );
       let isPrioritized = false;
+      let rotatedMs = -Infinity;
       while (isProcessAlive(this.#record) && (this.isSupervised || !adopted)) {
         isPrioritized ||= prioritizeManager(pid, this.#options.log);
+        if (performance.now() - rotatedMs >= ROTATION_INTERVAL_MS) {
+          rotatedMs = performance.now();
+          void this.#options.launcher.rotateLog?.();
+        }
         await delay(WATCH_MS);
         if (!this.isSupervised) {
           break;

@@ -1,4 +1,4 @@
-import { processTimers } from '@skep/io/timers';
+import { pollTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, formatHostPort, hostOf } from '@skep/kernel';
 import type { ManagerAddress } from '@skep/wire';
 
@@ -55,7 +55,7 @@ export class AddressChange {
         }
         await member.renewCertificate();
       },
-      timers: processTimers,
+      timers: pollTimers,
       log,
     });
     this.#announcer = new AddressAnnouncer({
@@ -66,7 +66,7 @@ export class AddressChange {
         return isDue ? { nodeId: state.nodeId, addr: ownManagerAddress(state) } : undefined;
       },
       identity: () => identity.readTls(),
-      timers: processTimers,
+      timers: pollTimers,
       log,
     });
   }

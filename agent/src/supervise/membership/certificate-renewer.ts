@@ -14,6 +14,8 @@ import { isRenewalDue, validityProblem } from './certificate-validity.ts';
 
 /** Short, because a change of the clock can invalidate the certificate, which cuts this host off from the cluster. */
 const CHECK_MS = 5_000;
+/** The checks in between compare the clock with the times of the last read. */
+const REREAD_MS = 60_000;
 /** The delay if a renewal is not urgent and has failed. */
 const BACKOFF_MS = 60_000;
 /** For renewals that do not help, because the leader's clock differs. It may differ only for a moment. */
@@ -42,6 +44,7 @@ export class CertificateRenewer {
   #ineffectiveRenewals = 0;
   /** Kept until its certificate is stored. If a response is lost, the leader recognizes the retry by the key. */
   #pending: ReturnType<typeof generateKeyAndCsr> | undefined;
+  #lastRead: { readonly atMs: number; readonly validity: ReturnType<typeof certificateTimes> } | undefined;
   #lastError: string | undefined;
   #problem: string | undefined;
 
@@ -58,6 +61,7 @@ export class CertificateRenewer {
   start(): void {
     if (!this.#isRunning) {
       this.#isRunning = true;
+      this.#lastRead = undefined;
       void this.#check();
     }
   }
@@ -125,13 +129,29 @@ export class CertificateRenewer {
     const issued = await renewCertificate(managers(), tls, { csrPem, hostname });
     await this.#store({ certificatePem: issued.certificatePem, caPem: issued.caPem, keyPem }, tls);
     this.#pending = undefined;
+    this.#lastRead = undefined;
     log.info({ role: issued.role, expiresAtMs: issued.expiresAtMs }, 'renewed the node certificate');
     return issued;
   }
 
-  /** Reads the certificate, updates {@link problem}, and returns whether a renewal is due. */
-  async #inspect(): Promise<boolean> {
+  /** Reads the certificate again if it is due for renewal or invalid, or was read long ago. */
+  async #validity(): Promise<ReturnType<typeof certificateTimes>> {
+    const last = this.#lastRead;
+    const isFine =
+      last &&
+      !isRenewalDue(last.validity, Date.now()) &&
+      validityProblem(last.validity, Date.now()) === undefined;
+    if (isFine === true && performance.now() - last.atMs < REREAD_MS) {
+      return last.validity;
+    }
     const validity = certificateTimes((await this.#options.identity.readTls()).certificatePem);
+    this.#lastRead = { atMs: performance.now(), validity };
+    return validity;
+  }
+
+  /** Checks the certificate, updates {@link problem}, and returns whether a renewal is due. */
+  async #inspect(): Promise<boolean> {
+    const validity = await this.#validity();
     const problem = validityProblem(validity, Date.now());
     if (problem !== undefined && this.#problem === undefined) {
       this.#backoffUntilMs = 0;

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import type { EngineContext } from '../../context/engine-context.ts';
 import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
-import type { ContainerEntry } from '../../state/container-record.ts';
+import { imageIdsOf, type ContainerEntry } from '../../state/container-record.ts';
 import type { LogCollector } from '../logs/log-collector.ts';
 import { removeAnonymousVolumes } from '../mounts/volumes.ts';
 import { exitStatusOf } from '../process/control.ts';
@@ -26,11 +26,11 @@ export class ContainerRemoval {
     this.#trash = new ContainerTrash(context.paths.scratch, context.log);
   }
 
-  /** Protects the container's image layers from garbage collection until it is removed. */
+  /** Protects the container's images and their layers from garbage collection until it is removed. */
   pinLayers(entry: ContainerEntry): void {
     const { id, chainIds, mounts } = entry.record;
     const mounted = mounts.flatMap(({ layers }) => layers?.chainIds ?? []);
-    this.#pins.set(id, this.#context.images.pin([...chainIds, ...mounted]));
+    this.#pins.set(id, this.#context.images.pin([...imageIdsOf(entry.record), ...chainIds, ...mounted]));
   }
 
   /** Removes a stopped container. Resolves once the removal is durable. */

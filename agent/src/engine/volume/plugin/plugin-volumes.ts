@@ -1,4 +1,4 @@
-import { pollUntil, processTimers, resolvesWithin } from '@skep/io/timers';
+import { pollTimers, pollUntil, resolvesWithin } from '@skep/io/timers';
 import { errorMessage, every, isSwarmError } from '@skep/kernel';
 import type { Logger } from 'pino';
 
@@ -54,7 +54,7 @@ export class PluginVolumes {
   /** Starts the periodic checks. Call it after the running containers are adopted, because it unmounts other volumes. */
   async start(): Promise<void> {
     this.#firstCheck = this.registry.refresh();
-    this.#stop = every(processTimers, CHECK_MS, () => {
+    this.#stop = every(pollTimers, CHECK_MS, () => {
       if (!this.registry.isIdle()) {
         void this.check();
       }
