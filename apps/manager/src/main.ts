@@ -1,3 +1,5 @@
+// Native code is outside the bundle, so an upgrade could replace it before its first use.
+import '@node-rs/argon2';
 import 'reflect-metadata';
 
 import { randomBytes } from 'node:crypto';
@@ -152,9 +154,6 @@ async function openControlPlane(
         logger.fatal({ err: error }, 'control plane failed');
         process.exit(INVARIANT_EXIT_CODE);
       },
-      ...(import.meta.url.endsWith('.ts')
-        ? {}
-        : { raftThreadUrl: new URL('./raft-thread.mjs', import.meta.url) }),
     }),
   );
 }

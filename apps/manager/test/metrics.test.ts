@@ -150,7 +150,7 @@ test('exports node and service states, and omits cluster metrics without a leade
     'skep_raft_disk{state="ok"}': 1,
     skep_raft_slowest_write_seconds: 0.004,
   });
-  expect([...series.keys()].filter((name) => name.includes('job'))).toEqual([]);
+  expect([...series.keys()].filter((name) => /job(?!Run)/.test(name))).toEqual([]);
 
   cluster.elect(undefined);
   const leaderless = await scrape();

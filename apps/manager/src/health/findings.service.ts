@@ -30,8 +30,8 @@ export class FindingsService {
     this.#sources.push(source);
   }
 
-  report(): HealthReport {
-    return this.#monitor.report();
+  report(): Promise<HealthReport> {
+    return this.#monitor.reportInSlices();
   }
 
   #observe(): Observations {

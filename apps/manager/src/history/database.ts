@@ -14,7 +14,7 @@ import { findMigrationsDir, migrate, readMigrations } from './migrate.ts';
 import { isOutage } from './outage.ts';
 import { connectWithConfig, open, type PostgresAddress } from './postgres-address.ts';
 import { poolConfig } from './postgres-client.ts';
-import type { PrismaClient, prismaFor } from './prisma-client.ts';
+import type { PrismaClient } from './prisma-client.ts';
 import { sql, type Statement } from './sql.ts';
 
 export interface DatabaseOptions extends Omit<EmbeddedOptions, 'onExit'> {
@@ -283,9 +283,8 @@ function poolOf(config: ClientConfig): Pool {
 }
 
 async function loadPrisma(config: ClientConfig): Promise<PrismaClient> {
-  const file = import.meta.url.endsWith('.ts') ? './prisma-client.ts' : './prisma-client.mjs';
-  const loaded = (await import(new URL(file, import.meta.url).href)) as { prismaFor: typeof prismaFor };
-  return loaded.prismaFor(config);
+  const { prismaFor } = await import('./prisma-client.ts');
+  return prismaFor(config);
 }
 
 async function close({ pool, prisma }: Connections): Promise<void> {

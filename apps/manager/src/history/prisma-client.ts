@@ -10,7 +10,7 @@ const CONNECTIONS_MAX = 3;
 /** Prisma caches a plan per query shape, and each combination of list filters is a shape. */
 const PLANS_MAX = 50;
 
-/** Creates the Prisma client. This file is a separate bundle, which a manager loads only when the history is read. */
+/** Creates the Prisma client. A manager loads this file only when the history is read. */
 export function prismaFor(config: ClientConfig): PrismaClient {
   const adapter = new PrismaPg(poolConfig(config, CONNECTIONS_MAX));
   return new PrismaClient({ adapter, queryPlanCacheMaxSize: PLANS_MAX });

@@ -29,7 +29,6 @@ import {
   type User,
 } from '@skep/model';
 import { ownerNameOf } from '@skep/orchestrator/control/access';
-import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
 import { stackRollbackTarget } from '@skep/orchestrator/control/stacks/stack-releases';
 import { countSlots, countTasks, expectedTasks } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
@@ -64,6 +63,7 @@ const CLUSTER_FIELDS = [
   'networkKeyGeneration',
   'logDriver',
   'logRetention',
+  'historyRetentionMs',
   'alertThresholds',
   'systemReserved',
   'caForceRotate',
@@ -164,7 +164,7 @@ export function taskCountsOf(tx: ReadTx, service: Service): TaskCounts {
 }
 
 export function servicesOfStack(tx: ReadTx, name: string): Service[] {
-  return tx.list('service').filter(({ spec }) => spec.labels?.[STACK_LABEL] === name);
+  return tx.find('service', 'stack', name);
 }
 
 /** Returns a stack without its source and its private Git settings. */

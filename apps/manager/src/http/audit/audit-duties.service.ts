@@ -6,7 +6,7 @@ import {
   type AuditForwarderLoop,
   type ForwardedEntry,
 } from '@skep/controlplane/audit-forwarding';
-import type { AuditDestination } from '@skep/model';
+import { expiredBeforeMsOf, type AuditDestination } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditLog } from '../../audit/audit-log.ts';
@@ -16,9 +16,10 @@ import { FindingsService } from '../../health/findings.service.ts';
 import { toAuditView } from '../../history/audit-rows.ts';
 import { AuditTable } from '../../history/audit-table.ts';
 import type { Database } from '../../history/database.ts';
-import { AuditPruner } from './audit-pruner.ts';
+import { removeHistoryBefore } from '../../history/history-retention.ts';
+import { RetentionPruner } from '../../history/retention-pruner.ts';
 
-/** Runs the forwarding of the audit log on the leader, and its retention on every manager. */
+/** Runs the forwarding of the audit log on the leader, and the retention of the history on every manager. */
 @Injectable()
 export class AuditDuties {
   readonly forwarder: AuditForwarderLoop;
@@ -40,13 +41,30 @@ export class AuditDuties {
         send: (destination, entries) => this.#send(destination, entries),
       }),
     );
-    const newPruner = (): AuditPruner =>
-      new AuditPruner({
-        ...duties.ports,
-        isAvailable: () => database.reason === undefined,
+    const common = { clock: duties.ports.clock, isAvailable: () => database.reason === undefined };
+    const newAuditPruner = (): RetentionPruner =>
+      new RetentionPruner({
+        ...common,
+        intervalMs: 60_000,
+        expiredBeforeMs: (nowMs) =>
+          expiredBeforeMsOf(
+            { retentionDays: controlPlane.view((tx) => tx.cluster()?.audit?.retentionDays) },
+            nowMs,
+          ),
         removeBefore: (atMs, limit) => table.removeBefore(atMs, limit),
       });
-    duties.add(new ControllerLoop(duties.ports, newPruner), 'any');
+    const newHistoryPruner = (): RetentionPruner =>
+      new RetentionPruner({
+        ...common,
+        intervalMs: 3_600_000,
+        expiredBeforeMs: (nowMs) => {
+          const retentionMs = controlPlane.view((tx) => tx.cluster()?.historyRetentionMs) ?? 0;
+          return retentionMs === 0 ? undefined : nowMs - retentionMs;
+        },
+        removeBefore: (atMs, limit) => removeHistoryBefore({ controlPlane, database }, atMs, limit),
+      });
+    duties.add(new ControllerLoop(duties.ports, newAuditPruner), 'any');
+    duties.add(new ControllerLoop(duties.ports, newHistoryPruner), 'any');
     findings.addSource(() => ({ auditForwarding: this.forwarder.current?.list() }));
   }
 

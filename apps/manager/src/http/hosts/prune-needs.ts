@@ -28,7 +28,7 @@ export function imageNeeds(tx: ReadTx): ImageNeed {
       users.set(name, `service ${spec.name}`);
     }
   }
-  const { texts } = neededImages(tx, (packed) => unpackTexts(packed).whole);
+  const { mentions } = neededImages(tx, (packed) => unpackTexts(packed).whole);
   return (image) => {
     const { manifest, digests, isInRegistry = digests.length > 0 } = image;
     if (isInRegistry && (manifest === undefined || digests.some((name) => name.endsWith(`@${manifest}`)))) {
@@ -37,7 +37,7 @@ export function imageNeeds(tx: ReadTx): ImageNeed {
     // A push compresses local layers, so the registry cannot serve the digest from before the push.
     const names = namesOf(isInRegistry ? { tags: [], digests: [], manifest } : image);
     const [user] = names.flatMap((name) => users.get(name) ?? []);
-    const isInRevision = manifest !== undefined && texts.some((text) => text.includes(manifest));
+    const isInRevision = manifest !== undefined && mentions.has(manifest);
     return user ?? (isInRevision ? 'a rollback of a stack' : undefined);
   };
 }

@@ -16,24 +16,12 @@ import {
   newestBackupsFirst,
 } from '@skep/orchestrator';
 import { expectedTasks, isHeldNode } from '@skep/reasons';
-import type { Kind, ReadTx } from '@skep/store';
+import { KINDS, type ReadTx } from '@skep/store';
 
 import { nodeName } from '../../core/lookup.ts';
 import { taskCountsOf } from '../../views/views.ts';
 import type { Sample } from './gauges.ts';
 import { firstByName } from './series-limit.ts';
-
-const KINDS = [
-  'node',
-  'service',
-  'task',
-  'network',
-  'secret',
-  'config',
-  'stack',
-  'user',
-  'session',
-] as const satisfies readonly Kind[];
 
 /**
  * Returns the cluster's metrics. Possible label values are exported with 0, so that rates and alerts have a baseline.

@@ -35,13 +35,14 @@ export class FindingsController {
   }
 
   @Handles('listFindings')
-  list(
+  async list(
     @Input() { query }: RequestOf<'listFindings'>,
     @Localized() reader: Reader,
     @From() { principal }: Caller,
-  ): ResponseOf<'listFindings'> {
+  ): Promise<ResponseOf<'listFindings'>> {
+    const report = await this.findings.report();
     const { findings, checks, isFrozen, rev } = this.controlPlane.view((tx) =>
-      visibleReport(tx, this.findings.report(), principal),
+      visibleReport(tx, report, principal),
     );
     const isSelected = ({ kind, id, name, stack }: Subject): boolean =>
       isAny(query.kind, (each) => each === kind) &&

@@ -81,7 +81,7 @@ export class SystemController {
 
   /** Serves the leader's usage metrics to the other managers. */
   @Get(USAGE_METRICS_PATH.slice(1))
-  usageMetrics(@Req() request: Request): readonly UsageMetrics[] {
+  usageMetrics(@Req() request: Request): Promise<readonly UsageMetrics[]> {
     if (!contextOf(request).isForwarded) {
       throw unknownRoute();
     }

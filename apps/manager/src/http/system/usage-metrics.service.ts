@@ -30,16 +30,16 @@ export class UsageMetricsService {
   ) {}
 
   /** Returns the metrics that this manager holds. */
-  local(): UsageMetrics[] {
+  async local(): Promise<UsageMetrics[]> {
     const usage = this.controlPlane.view((tx) => usageMetrics(tx, this.controlPlane.usage()));
-    return [...usage, ...findingMetrics(this.findings.report())];
+    return [...usage, ...findingMetrics(await this.findings.report())];
   }
 
   /** Returns the leader's metrics, or none if it times out or its version lacks them. */
   async metrics(): Promise<readonly UsageMetrics[]> {
     const { isLeader, leader } = this.controlPlane.status();
     if (isLeader || leader === undefined) {
-      return isLeader ? this.local() : findingMetrics(this.findings.report());
+      return isLeader ? this.local() : findingMetrics(await this.findings.report());
     }
     try {
       const request = this.controlPlane.forward({ method: 'GET', path: USAGE_METRICS_PATH, headers: {} });

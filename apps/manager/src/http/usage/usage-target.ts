@@ -91,8 +91,7 @@ function routeTarget(tx: ReadTx, id: string): UsageTarget {
 /** Resolves a name such as `web.3` to the running task of that slot, or else to the latest one. */
 function taskByName(tx: ReadTx, name: string): Task | undefined {
   const dot = name.lastIndexOf('.');
-  const service =
-    dot < 0 ? undefined : tx.list('service').find(({ spec }) => spec.name === name.slice(0, dot));
+  const service = dot < 0 ? undefined : tx.find('service', 'name', name.slice(0, dot))[0];
   return tx
     .tasksByService(service?.id ?? '')
     .filter((task) => taskName(task) === name)

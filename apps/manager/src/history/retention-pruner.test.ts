@@ -1,7 +1,7 @@
-import type { ReadTx } from '@skep/store';
+import { expiredBeforeMsOf } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { AuditPruner } from './audit-pruner.ts';
+import { RetentionPruner } from './retention-pruner.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -9,9 +9,10 @@ test('deletes by the retention, and trusts a jump of the clock only after a day'
   const days = { wall: 100, monotonic: 0 };
   const audit: { retentionDays?: number } = {};
   const cutoffs: number[] = [];
-  const pruner = new AuditPruner({
+  const pruner = new RetentionPruner({
     clock: { nowMs: () => days.wall * DAY_MS, monotonicMs: () => days.monotonic * DAY_MS },
-    view: (fn) => fn({ cluster: () => ({ audit }) } as unknown as ReadTx),
+    intervalMs: 60_000,
+    expiredBeforeMs: (nowMs) => expiredBeforeMsOf(audit, nowMs),
     isAvailable: () => true,
     removeBefore: (atMs) => Promise.resolve(cutoffs.push(atMs / DAY_MS)),
   });
