@@ -258,6 +258,7 @@ const folderLayers = {
     'audit',
     'local-api',
     'docker-api',
+    'bench',
   ],
   'agent/src/engine': [
     'api',
@@ -406,7 +407,7 @@ module.exports = {
           '^libs/buildkit/src/patterns/index\\.ts$',
           '^libs/oci/src/(confined|tar|core/reference)\\.ts$',
           '^libs/wire/src/(tree-codec|rpc/endpoints)\\.ts$',
-          '^libs/(kernel|oci)/src/testing/index\\.ts$',
+          '^libs/(kernel|oci|store)/src/testing/index\\.ts$',
           '^libs/kernel/src/(backoff|closest|deep-equal|errors|host-port|ip|json|loopback|pasted-yaml|shell-quote|units)\\.ts$',
           '^libs/io/src/',
           '^libs/health/src/host/index\\.ts$',

@@ -269,7 +269,12 @@ const config: OxlintConfig = {
     {
       // The stricter rules for pure packages replace these, so they must come later.
       files: ['{agent,apps/cli,apps/manager,libs}/**/*.ts'],
-      excludeFiles: [...tests, '**/bench/**', 'libs/io/src/http/request.ts'],
+      excludeFiles: [
+        ...tests,
+        '**/bench/**',
+        'libs/io/src/http/request.ts',
+        'apps/cli/src/connection/text-client.ts',
+      ],
       rules: {
         'no-restricted-globals': ['error', noFetch],
         'no-restricted-imports': ['error', { paths: httpClients }],

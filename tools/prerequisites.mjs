@@ -70,6 +70,7 @@ const TESTS = {
 /** Only for `npm run test:full`. Debian 13 has no package of Lexicon: install it with pipx. */
 const FULL = {
   ...TESTS,
+  ethtool: 'ethtool',
   lexicon: 'lexicon',
   mmdebstrap: 'mmdebstrap',
   '/usr/lib/python3/dist-packages/boto3/__init__.py': 'python3-boto3',

@@ -51,6 +51,10 @@ docker-socket: auto
 #parallel-starts: 6
 # Disk usage in percent at which image garbage collection starts and stops, or "off".
 #image-gc: 90:80
+# Time after their last use at which obsolete images and build cache are removed, or "off".
+#image-gc-age: 7d
+# Size limit of the build cache.
+#build-cache-size: 10g
 # UDP port for encrypted overlay networks. 0 keeps their containers off this node.
 #wireguard-port: 7947
 # Port that serves images and volume data to other nodes. 0 disables it.

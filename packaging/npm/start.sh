@@ -21,8 +21,6 @@ find_node() {
 
 find_node
 if [ "$program" = swarmd ]; then
-  exec "$node" --max-semi-space-size=8 --expose-gc -- "$root/agent/dist/swarmd.mjs" "$@"
+  exec "$node" --max-semi-space-size=8 -- "$root/agent/dist/swarmd.mjs" "$@"
 fi
-# The cache saves a quarter of the startup time. Under sudo, another user's home must not supply code.
-[ ! -O "$HOME" ] || export NODE_COMPILE_CACHE="${NODE_COMPILE_CACHE-${XDG_CACHE_HOME:-$HOME/.cache}/skep}"
-exec "$node" --min-semi-space-size=32 -- "$root/apps/cli/dist/swarm.mjs" "$@"
+exec "$node" -- "$root/apps/cli/dist/swarm-start.mjs" "$@"

@@ -250,6 +250,15 @@ const SUITES: readonly Suite[] = [
   },
   { ...IN_LAB, step: 'cluster', id: 'cluster-replication', paths: ['tests/integration/replication'] },
   { ...IN_LAB, step: 'cluster', id: 'cluster-copies', paths: itests('tests/integration', 'copies') },
+  {
+    ...IN_LAB,
+    step: 'cluster',
+    id: 'month',
+    printsReport: true,
+    paths: ['tests/integration/month'],
+    // It then starts 100,000 tasks.
+    inSoak: { load: 'exclusive' },
+  },
   // It saturates the machine's CPUs and disk.
   { ...IN_LAB, step: 'cluster', load: 'exclusive', paths: itests('tests/integration', 'saturation') },
   { ...IN_LAB, step: 'compatibility', paths: ['tests/compatibility'] },

@@ -54,8 +54,11 @@ import { VERSION } from './version.ts';
 /** Aliases that every command group accepts for its subcommands. */
 const SUBCOMMAND_ALIASES: Readonly<Record<string, string>> = { ls: 'list', rm: 'remove' };
 
-/** Builds the command tree, which is also the source for completion and the reference pages. */
-export function createProgram(): Command {
+/**
+ * Builds the command tree, which is also the source for completion and the reference pages. With `argv`, it builds only
+ * the part that this command line needs.
+ */
+export function createProgram(argv: readonly string[] = []): Command {
   const program = new Command('swarm')
     .description('Skep: deploy services to a cluster of hosts')
     .option(
@@ -69,54 +72,73 @@ export function createProgram(): Command {
     .version(VERSION, '-v, --version', 'print the client version')
     .enablePositionalOptions()
     .addHelpText('after', GENERAL_HELP);
-  registerCluster(program);
-  registerSettings(program);
-  registerRecovery(program);
-  registerNode(program);
-  registerRebalance(program);
-  registerService(program);
-  registerSchedule(program);
-  registerStack(program);
-  registerDeployment(program);
-  registerPreview(program);
-  registerTemplate(program);
-  registerTask(program);
-  registerPayload(program, 'secret');
-  registerPayload(program, 'config');
-  registerSops(program);
-  registerVault(program);
-  registerDomain(program);
-  registerProxy(program);
-  registerFloatingIp(program);
-  registerNetwork(program);
-  registerCertificate(program);
-  registerRegistry(program);
-  registerNotification(program);
-  registerSilence(program);
-  registerHeartbeat(program);
-  registerEngine(program);
-  registerVolume(program);
-  registerBuild(program);
-  registerBuilds(program);
-  registerLogs(program, 'any');
-  registerWhy(program);
-  registerExec(program);
-  registerRun(program);
-  registerPortForward(program);
-  registerCp(program);
-  registerSystem(program);
-  registerUpgrade(program);
-  registerMigrate(program);
-  registerProject(program);
-  registerAccess(program);
-  registerSso(program);
-  registerAudit(program);
-  registerDocker(program);
-  registerContext(program);
-  registerMachine(program);
-  registerCompletion(program);
+  program.nextWords = withoutGlobalOptions(program, argv);
+  if (!['-v', '--version'].includes(program.nextWords[0] ?? '')) {
+    addCommands(program);
+  }
   configureParsing(program);
   return program;
+}
+
+/** Skips the leading options that take a value. */
+function withoutGlobalOptions(program: Command, words: readonly string[]): readonly string[] {
+  const [flag, value] = (words[0] ?? '').split('=');
+  const option = program.options.find(({ long, short }) => [long, short].includes(flag ?? ''));
+  return option?.required === true
+    ? withoutGlobalOptions(program, words.slice(value === undefined ? 2 : 1))
+    : words;
+}
+
+function addCommands(program: Command): void {
+  program.addSubcommands({
+    'init join leave join-token ca info': () => registerCluster(program),
+    update: () => registerSettings(program),
+    'unlock-key unlock backup restore': () => registerRecovery(program),
+    node: () => registerNode(program),
+    rebalance: () => registerRebalance(program),
+    service: () => registerService(program),
+    schedule: () => registerSchedule(program),
+    stack: () => registerStack(program),
+    deployment: () => registerDeployment(program),
+    preview: () => registerPreview(program),
+    template: () => registerTemplate(program),
+    'task ps': () => registerTask(program),
+    secret: () => registerPayload(program, 'secret'),
+    config: () => registerPayload(program, 'config'),
+    sops: () => registerSops(program),
+    vault: () => registerVault(program),
+    domain: () => registerDomain(program),
+    proxy: () => registerProxy(program),
+    'floating-ip': () => registerFloatingIp(program),
+    network: () => registerNetwork(program),
+    certificate: () => registerCertificate(program),
+    registry: () => registerRegistry(program),
+    notification: () => registerNotification(program),
+    silence: () => registerSilence(program),
+    heartbeat: () => registerHeartbeat(program),
+    'container image': () => registerEngine(program),
+    'volume recover': () => registerVolume(program),
+    build: () => registerBuild(program),
+    builds: () => registerBuilds(program),
+    logs: () => registerLogs(program, 'any'),
+    why: () => registerWhy(program),
+    exec: () => registerExec(program),
+    run: () => registerRun(program),
+    'port-forward': () => registerPortForward(program),
+    cp: () => registerCp(program),
+    'events top system version doctor': () => registerSystem(program),
+    upgrade: () => registerUpgrade(program),
+    migrate: () => registerMigrate(program),
+    'project role': () => registerProject(program),
+    'user token setup-link': () => registerAccess(program),
+    sso: () => registerSso(program),
+    audit: () => registerAudit(program),
+    docker: () => registerDocker(program),
+    'context login': () => registerContext(program),
+    machine: () => registerMachine(program),
+    // Without a name, because it needs all other commands.
+    '': () => registerCompletion(program),
+  });
 }
 
 function configureParsing(program: Command): void {

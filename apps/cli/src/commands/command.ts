@@ -4,15 +4,34 @@ import type { Connection } from '../connection/connection.ts';
 import { print, printObjects, type ListOptions } from '../terminal/output.ts';
 import { contextOf, type CommandContext } from './project/scope.ts';
 
+/** Functions that add subcommands, by the names of those subcommands and in the order of the help. */
+type Subcommands = Readonly<Record<string, () => void>>;
+
 /** A commander command with usage examples, and the flags and actions that commands share. Its subcommands are of this class too. */
 export class Command extends BaseCommand {
   /** Shown in `--help` and in the CLI reference. */
   exampleLines: readonly string[] = [];
   /** Replaces the usual exit codes of errors. */
   exitCodeOf: ((error: unknown) => number) | undefined;
+  /** The words of the command line after this command, if only that command line will be parsed. */
+  nextWords: readonly string[] = [];
 
   override createCommand(name?: string): Command {
-    return new Command(name);
+    const command = new Command(name);
+    command.nextWords = name === this.nextWords[0] ? this.nextWords.slice(1) : [];
+    return command;
+  }
+
+  /**
+   * Adds the subcommands that {@link nextWords} needs, so that the bundle does not load the others. Help and the
+   * suggestions for an unknown name need all.
+   */
+  addSubcommands(subcommands: Subcommands): void {
+    const all = Object.entries(subcommands);
+    const named = all.filter(([names]) => names.match(/\S+/g)?.some((name) => name === this.nextWords[0]));
+    for (const [, register] of named.length === 0 ? all : named) {
+      register();
+    }
   }
 
   /** Drops the separator in `exec web -- ls`, which commander would pass on as the name of the program. */

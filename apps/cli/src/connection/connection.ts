@@ -24,6 +24,7 @@ import { note } from '../terminal/output.ts';
 import { DEFAULT_CONTEXT, readContexts, type Context } from './contexts.ts';
 import { StaleReadWarning } from './stale-read-warning.ts';
 import { DEFAULT_SOCKET, parseHost, type Target } from './target.ts';
+import { textClient, type TextClient } from './text-client.ts';
 import { withTokenCheck } from './token-check.ts';
 
 export interface GlobalOptions {
@@ -104,23 +105,31 @@ export function selectedContext(options: GlobalOptions): Context | undefined {
 
 /** Longer than swarmd waits for a manager during an init or a restore, so that its error reaches the user. */
 const MEMBERSHIP_TIMEOUT_MS = 16 * 60_000;
+const RESPONSE_TIMEOUT_MS = 120_000;
 
-export function connect(target: Target, send = senderFor(target)): Connection {
+export function connect(
+  target: Target,
+  send = senderFor(target),
+  sendText = textSenderFor(target),
+): Connection {
   const headers: Record<string, string> = {
     'x-requested-with': 'swarm-cli',
     ...(target.token === undefined ? {} : { authorization: `Bearer ${target.token}` }),
     ...(target.project === undefined ? {} : { [PROJECT_HEADER]: target.project }),
   };
-  const sendLocal: typeof send = (path, options) =>
-    send(path, options?.method === 'POST' ? { ...options, headersTimeout: MEMBERSHIP_TIMEOUT_MS } : options);
   const staleWarning = new StaleReadWarning(note);
-  const transport: Transport = async ({ method, path, headers: requestHeaders, body, signal }) => {
-    const response = await send(path, defined({ method, headers: requestHeaders, body, signal }));
+  const transport: Transport = async ({ path, ...request }) => {
+    const response = await sendText(path, { ...request, timeoutMs: RESPONSE_TIMEOUT_MS });
     staleWarning.check(response.headers['x-skep-known-until']);
-    return { status: response.statusCode, body: await response.body.text() };
+    return response;
   };
   const sendFile: Connection['localFile'] = async (path, file, requestHeaders) => {
-    const response = await sendLocal(path, { method: 'POST', body: file, headers: requestHeaders });
+    const response = await send(path, {
+      method: 'POST',
+      body: file,
+      headers: requestHeaders,
+      headersTimeout: MEMBERSHIP_TIMEOUT_MS,
+    });
     return parseHostResponse(response.statusCode, await response.body.text());
   };
   const bytes: Connection['bytes'] = async (operation, { body, ...input }) => {
@@ -134,13 +143,12 @@ export function connect(target: Target, send = senderFor(target)): Connection {
   };
   return withTokenCheck<Connection>({
     target,
-    inProject: (project) => connect({ ...target, project }, send),
+    inProject: (project) => connect({ ...target, project }, send, sendText),
     bytes,
     stream: async (operation, input) => jsonLines(await bytes(operation, input)),
-    // A command that only opens a WebSocket does not build the schemas of the endpoints.
-    client: { call: (operation, ...input) => createClient(transport, headers).call(operation, ...input) },
+    client: createClient(transport, headers),
     openSocket: (path) => openSocket(target, `${API_PREFIX}${path}`, headers),
-    local: target.kind === 'socket' ? jsonClient(sendLocal) : requireLocalSocket,
+    local: target.kind === 'socket' ? jsonClient(sendText, MEMBERSHIP_TIMEOUT_MS) : requireLocalSocket,
     localFile: target.kind === 'socket' ? sendFile : requireLocalSocket,
     ...engineClients(target),
   });
@@ -155,7 +163,7 @@ function requireLocalSocket(): never {
 
 /** Returns a function that requests a path of the target. It throws `unavailable` with a remedy if there is no response. */
 function senderFor(target: Target, given?: HttpPool) {
-  // Created on first use, so that a command that only opens a WebSocket does not load the HTTP client.
+  // Created on first use, so that a command without streams does not load the HTTP client.
   let pool = given;
   const origin = target.kind === 'socket' ? 'http://localhost' : target.url;
   return (path: string, options: Parameters<HttpPool['request']>[1]) =>
@@ -165,14 +173,24 @@ function senderFor(target: Target, given?: HttpPool) {
     });
 }
 
-function jsonClient(send: ReturnType<typeof senderFor>): Connection['engine'] {
+/** Like {@link senderFor}, for bodies that are not streamed. */
+function textSenderFor(target: Target): TextClient {
+  let send: TextClient | undefined;
+  return (path, request) =>
+    (send ??= textClient(target))(path, request).catch((error: unknown) => {
+      throw unreachable(target, error);
+    });
+}
+
+function jsonClient(send: TextClient, postTimeoutMs = RESPONSE_TIMEOUT_MS): Connection['engine'] {
   return async (method, path, body) => {
     const content =
       body === undefined
         ? {}
         : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
-    const response = await send(path, { method, ...content });
-    return parseHostResponse(response.statusCode, await response.body.text());
+    const timeoutMs = method === 'POST' ? postTimeoutMs : RESPONSE_TIMEOUT_MS;
+    const response = await send(path, { method, timeoutMs, ...content });
+    return parseHostResponse(response.status, response.body);
   };
 }
 
@@ -188,7 +206,7 @@ function engineClients(target: Target): Pick<Connection, 'engine' | 'engineStrea
   const socketPath = join(dirname(target.socketPath), 'docker.sock');
   const endpoint: Target = { kind: 'socket', socketPath };
   return {
-    engine: jsonClient(senderFor(endpoint)),
+    engine: jsonClient(textSenderFor(endpoint)),
     engineStream: (path, archive) => openEngineStream(socketPath, path, archive),
     engineUpgrade: (path, headers) => upgradeEngine(endpoint, path, headers),
   };
@@ -236,8 +254,8 @@ async function* jsonLines(body: Readable): AsyncGenerator {
 
 function poolFor(target: Target): HttpPool {
   return target.kind === 'socket'
-    ? HttpPool.direct({ socketPath: target.socketPath, bodyTimeout: 0, headersTimeout: 120_000 })
-    : HttpPool.direct({ ca: target.caPem, headersTimeout: 120_000 });
+    ? HttpPool.direct({ socketPath: target.socketPath, bodyTimeout: 0, headersTimeout: RESPONSE_TIMEOUT_MS })
+    : HttpPool.direct({ ca: target.caPem, headersTimeout: RESPONSE_TIMEOUT_MS });
 }
 
 function openSocket(target: Target, path: string, headers: Readonly<Record<string, string>>): WebSocket {

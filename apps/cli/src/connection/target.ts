@@ -17,11 +17,12 @@ export const DEFAULT_SOCKET = '/run/skep/skep.sock';
  * @throws SwarmError `invalid_argument` for anything else.
  */
 export function parseHost(text: string): Target {
-  if (text.startsWith('unix://')) {
+  // Node.js would replace an empty path with port 80 of localhost.
+  if (/^unix:\/\/./.test(text)) {
     return { kind: 'socket', socketPath: text.slice('unix://'.length) };
   }
   const url = URL.parse(text);
-  if (url === null) {
+  if (url === null || text === 'unix://') {
     throw new SwarmError(
       'invalid_argument',
       `invalid --host "${text}"; use unix:///run/skep/skep.sock or https://manager:8377`,

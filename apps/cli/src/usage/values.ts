@@ -69,16 +69,19 @@ const time: Check = (text) =>
 const pair = (text: string): void => void keyValues([text]);
 const integer = matches(/^\d{1,15}$/, 'a non-negative integer');
 
-/** Validators by the placeholder that help shows. A placeholder such as `a|b` is an enum and needs none. */
+/**
+ * Validators by the placeholder that help shows. A placeholder such as `a|b` is an enum and needs none. Imported parsers
+ * are wrapped in functions, so that the bundle loads only those of the given flags.
+ */
 export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
-  address: parseHost,
+  address: (text) => parseHost(text),
   agent: matches(/^[\w.-]+(=.+)?$/, 'default, or id=socket such as work=/run/agent'),
   backup: nonEmpty,
-  bytes: parses(parseBytes),
+  bytes: (text) => parses(parseBytes)(text),
   capability: matches(/^[a-z_]+$/i, 'a name such as NET_ADMIN'),
   cidr: matches(/^[\da-f.:]+\/\d{1,3}$/i, 'a subnet such as 10.5.0.0/24'),
   column: nonEmpty,
-  command: splitWords,
+  command: (text) => splitWords(text),
   config: (text) => parseFileFlag(text, '/'),
   count: integer,
   cpus: between(0, 100_000),
@@ -86,10 +89,10 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   days: (text) => integer(text) ?? between(1, 366)(text),
   'docker-host': (text) => void parseDockerAddress(text),
   domain: nonEmpty,
-  duration: parses(parseDurationMs),
+  duration: (text) => parses(parseDurationMs)(text),
   email: nonEmpty,
-  expression: parses(parseConstraint),
-  'external-ca': parseExternalCa,
+  expression: (text) => parses(parseConstraint)(text),
+  'external-ca': (text) => parseExternalCa(text),
   file: readable,
   format,
   group: nonEmpty,
@@ -123,13 +126,13 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   filter: matches(/^[^=]+=/, 'a filter such as name=web'),
   'mask-length': (text) => integer(text) ?? between(8, 29)(text),
   mode: nonEmpty,
-  mount: parseMountFlag,
+  mount: (text) => parseMountFlag(text),
   name: nonEmpty,
   'name:ip': (text) => void hostLine(text),
   'name=source': (text) => void parseContexts([text]),
   'name=value': pair,
   names: matches(/^[^,\s]+(,[^,\s]+)*$/, 'a comma-separated list of names, such as data,uploads'),
-  network: parseNetworkFlag,
+  network: (text) => parseNetworkFlag(text),
   pattern: (pattern) => patternError({ pattern, isRegex: true }),
   networks: matches(/^[\da-f.:/,\s]*$/i, 'addresses or subnets such as 192.0.2.1,10.5.0.0/24'),
   node: nonEmpty,
@@ -141,10 +144,10 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   path: nonEmpty,
   'path#key': matches(/^[^#]+\/[^#]+#.+$/, 'a path and a key such as secret/shop#password'),
   percent: matches(/^(\d{1,2}|100)%?$/, 'a percentage such as 90'),
-  permissions: parseHostPermissions,
+  permissions: (text) => parseHostPermissions(text),
   platform: matches(/^[a-z\d]+(\/[a-z\d]+){0,2}$/i, 'a platform such as linux/amd64'),
-  port: parsePublishFlag,
-  'port-ranges': parseReservedPorts,
+  port: (text) => parsePublishFlag(text),
+  'port-ranges': (text) => parseReservedPorts(text),
   ratio: between(0, 1),
   repository: matches(/^[^\s-]\S*$/, 'a Git URL such as https://git.example/team/shop.git'),
   risk: (text) => (RISKS.some((risk) => risk === text) ? undefined : `use ${RISKS.join(', ')}`),
@@ -160,7 +163,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   time,
   token: nonEmpty,
   'udp-port': (text) => integer(text) ?? between(1024, 49_151)(text),
-  ulimit: parseUlimit,
+  ulimit: (text) => parseUlimit(text),
   url: matches(/^https?:\/\/[^/\s]+\/?$/, 'a URL such as https://s3.example.com'),
 };
 

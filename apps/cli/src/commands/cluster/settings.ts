@@ -22,6 +22,7 @@ interface SettingsOptions extends PoolFlags {
   readonly dispatcherHeartbeat?: string;
   readonly encryptNetworks?: string;
   readonly networkKeyInterval?: string;
+  readonly historyRetention?: string;
   readonly logDriver?: string;
   readonly logOpt?: readonly string[];
   readonly logRetention?: string;
@@ -53,7 +54,9 @@ export function registerSettings(program: Command): void {
   const command = addReleaseOptions(
     addPortOptions(addPoolOptions(addAccessOptions(program.command('update')))),
   );
-  addEncryptionOptions(addAlertOptions(addReservationOptions(addFailoverOptions(command))))
+  addEncryptionOptions(
+    addAlertOptions(addReservationOptions(addFailoverOptions(addRetentionOptions(command)))),
+  )
     .description('update the cluster settings')
     .examples(
       'swarm update --dispatcher-heartbeat 5s',
@@ -87,14 +90,6 @@ export function registerSettings(program: Command): void {
       collect,
     )
     .option(
-      '--log-retention <duration>',
-      'how long to keep the logs of ended tasks; 0 deletes them (initially 7d)',
-    )
-    .option(
-      '--log-retention-size <bytes>',
-      'size limit of the logs of ended tasks on each node (initially 1g)',
-    )
-    .option(
       '--publish-ipv6 <true|false>',
       "open the published ports of services on the nodes' IPv6 addresses",
     )
@@ -126,6 +121,22 @@ export function registerSettings(program: Command): void {
         await printUnlockKey(connection);
       }
     });
+}
+
+function addRetentionOptions(command: Command): Command {
+  return command
+    .option(
+      '--log-retention <duration>',
+      'how long to keep the logs of ended tasks; 0 deletes them (initially 7d)',
+    )
+    .option(
+      '--log-retention-size <bytes>',
+      'size limit of the logs of ended tasks on each node (initially 1g)',
+    )
+    .option(
+      '--history-retention <duration>',
+      'how long to keep events and the revisions of removed services and stacks; 0 keeps them forever (initially 90d)',
+    );
 }
 
 function addFailoverOptions(command: Command): Command {
@@ -272,6 +283,7 @@ export function settingsPatch(
       networkVolumes: parseBoolean(options.networkVolumeFailover),
     }),
     networkKeyIntervalMs: parseMilliseconds('--network-key-interval', options.networkKeyInterval),
+    historyRetentionMs: parseMilliseconds('--history-retention', options.historyRetention),
     logDriver: logDriverPatch(options, currentDriver),
     logRetention: compact({
       periodMs: parseMilliseconds('--log-retention', options.logRetention),

@@ -27,18 +27,20 @@ const FILTERS = ['name', 'id', 'label', 'mode'];
 
 export function registerService(program: Command): void {
   const service = program.command('service').description('manage services');
-  registerServiceCreate(service);
-  registerServiceUpdate(service);
-  registerLs(service);
-  registerInspectAndPs(service);
-  registerScale(service);
-  registerAutoscale(service);
-  registerRevisions(service);
-  registerRollout(service);
-  registerStagedUpdates(service);
-  registerWebhook(service);
-  registerRestartAndRm(service);
-  registerLogs(service, 'service');
+  service.addSubcommands({
+    create: () => registerServiceCreate(service),
+    update: () => registerServiceUpdate(service),
+    ls: () => registerLs(service),
+    'inspect export ps': () => registerInspectAndPs(service),
+    scale: () => registerScale(service),
+    autoscale: () => registerAutoscale(service),
+    'history rollback': () => registerRevisions(service),
+    'pause pull resume': () => registerRollout(service),
+    rollout: () => registerStagedUpdates(service),
+    webhook: () => registerWebhook(service),
+    'restart rm': () => registerRestartAndRm(service),
+    logs: () => registerLogs(service, 'service'),
+  });
 }
 
 function registerLs(service: Command): void {

@@ -55,18 +55,20 @@ interface DeployOptions extends PlanOptions, WaitFlags {
 
 export function registerStack(program: Command): void {
   const stack = program.command('stack').description('manage stacks');
-  registerPlan(stack);
-  registerDeploy(stack);
-  registerRollback(stack);
-  registerStopAndStart(stack);
-  registerStackBackup(stack);
-  registerStackRestore(stack);
-  registerStackMove(stack);
-  registerLists(stack);
-  registerHistory(stack);
-  registerRevisions(stack);
-  registerGit(stack);
-  registerLogs(stack, 'stack');
+  stack.addSubcommands({
+    'plan diff': () => registerPlan(stack),
+    deploy: () => registerDeploy(stack),
+    rollback: () => registerRollback(stack),
+    'stop start': () => registerStopAndStart(stack),
+    backup: () => registerStackBackup(stack),
+    restore: () => registerStackRestore(stack),
+    move: () => registerStackMove(stack),
+    'ls services ps': () => registerLists(stack),
+    history: () => registerHistory(stack),
+    'export config': () => registerRevisions(stack),
+    git: () => registerGit(stack),
+    logs: () => registerLogs(stack, 'stack'),
+  });
   stack
     .command('rm <stack...>')
     .description('remove stacks and keep their volumes')
