@@ -23,8 +23,8 @@ import { acquireLab, hasNextFile, releaseLab } from './shared-lab.ts';
 /** The built `swarm` command. */
 export const SWARM_CLI = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
 
-/** Avoids garbage collections while the CLI loads, which saves a seventh of its CPU time. */
-const FAST_START = '--min-semi-space-size=32';
+/** Starts faster than {@link SWARM_CLI}. The installed command uses it too. */
+const SWARM_START = SWARM_CLI.replace(/\.mjs$/, '-start.mjs');
 
 /** Some clients colour their output when CI is set, even in a pipe. */
 const NO_COLOR_ENV = { ...process.env, NO_COLOR: '1' };
@@ -36,6 +36,8 @@ export interface LabFixtureOptions {
   /** Leaves the hosts outside any swarm. */
   readonly isBare?: boolean;
   readonly hasClocks?: boolean;
+  /** Additional flags of each swarmd. */
+  readonly agentFlags?: readonly string[];
   /**
    * Whether the tests need the history database. False saves the CPU time of PostgreSQL, and is the default in the first
    * tier. A soak run always starts it.
@@ -60,6 +62,7 @@ export class LabFixture {
     topology,
     isBare = false,
     hasClocks = false,
+    agentFlags = [],
     readsHistory = !isFirstTier(),
     isReusable = false,
   }: LabFixtureOptions) {
@@ -69,6 +72,7 @@ export class LabFixture {
       topology,
       isBare,
       hasClocks,
+      agentFlags,
       hasDatabase: testSize({ gate: readsHistory, soak: true }),
     };
     // Stays undefined if no test runs, as after a failed `beforeAll`.
@@ -156,13 +160,10 @@ export class LabFixture {
   /** Runs the swarm CLI against a host's socket. */
   swarm(host: string, ...args: readonly string[]): Promise<CommandResult> {
     const socket = this.lab.host(host).paths.apiSocket;
-    return run(
-      [process.execPath, FAST_START, '--', SWARM_CLI, '--host', `unix://${socket}`, ...commandWords(args)],
-      {
-        timeoutMs: 90_000,
-        env: NO_COLOR_ENV,
-      },
-    );
+    return run([process.execPath, '--', SWARM_START, '--host', `unix://${socket}`, ...commandWords(args)], {
+      timeoutMs: 90_000,
+      env: NO_COLOR_ENV,
+    });
   }
 
   async swarmOk(host: string, ...args: readonly string[]): Promise<string> {

@@ -12,9 +12,9 @@ const ROOT = join(import.meta.dirname, '../../..');
 /** These do no work that a user has requested. The check `controllers` reports them if their passes keep failing. */
 const HOUSEKEEPING = [
   'AuditChainStarter',
-  'AuditPruner',
   'HealthMonitor',
   'LeadershipTakeover',
+  'RetentionPruner',
   'ScratchCollector',
   'UsageReplicator',
   'UsageSampler',
