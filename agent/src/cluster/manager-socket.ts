@@ -13,6 +13,11 @@ export function openManagerSocket(addr: string, endpoint: RpcEndpoint, tls: Conn
   return new WebSocket(`wss://${addr}${endpoint.path}`, {
     ...(tls as object),
     handshakeTimeout: endpoint.connectTimeoutMs,
+    finishRequest: (request) => {
+      const { handshakeTimeoutMs = endpoint.connectTimeoutMs } = endpoint;
+      request.once('socket', (socket) => socket.once('connect', () => socket.setTimeout(handshakeTimeoutMs)));
+      request.end();
+    },
     maxPayload: CHANNEL_FRAME_BYTES_MAX,
     perMessageDeflate: false,
     // Use a zero mask. Masking protects intermediaries (RFC 6455, section 10.3), and TLS excludes them.

@@ -153,7 +153,7 @@ export const StreamPart = z.strictObject({
 });
 export type StreamPart = z.infer<typeof StreamPart>;
 
-/** Sent to any manager instead of `hello`, to discover the leader. */
+/** Sent to any manager before `hello`, any number of times, to discover the leader. */
 export const LeaderRequest = z.strictObject({ t: z.literal('whoLeads') });
 
 /** Has no address if this manager knows of no leader. */

@@ -7,6 +7,7 @@ import type { Timers } from '@skep/kernel';
 import type { NodeDescription } from '@skep/model';
 import {
   AgentMessage,
+  RPC_TABLE,
   decodeFrame,
   encodeFrame,
   type ManagerAddress,
@@ -49,15 +50,32 @@ class TestTimers implements Timers {
   }
 }
 
-/** Fake managers. A vanished one accepts connections and never responds. */
+/** Fake managers. A vanished one accepts no connection and never responds. */
 class TestManagers {
   leader: string | undefined = 'h1';
   readonly vanished = new Set<string>();
+  /** Nothing listens on these. */
+  readonly refusing = new Set<string>();
+  /** The managers that are elected, but cannot open sessions yet. */
+  readonly starting = new Set<string>();
   readonly sessions: string[] = [];
+  readonly dialed: string[] = [];
+  queries = 0;
+  handshakeMs = 0;
+  readonly #timers: Timers;
   /** Close codes of the connections that the agent closed. */
   readonly closeCodes: (number | undefined)[] = [];
 
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  get openCount(): number {
+    return this.dialed.length - this.closeCodes.length;
+  }
+
   readonly dial = (addr: string): RpcSocket => {
+    this.dialed.push(addr);
     const events = new EventEmitter();
     let isClosed = false;
     const close = (code?: number): void => {
@@ -67,8 +85,10 @@ class TestManagers {
         setImmediate(() => events.emit('close'));
       }
     };
-    if (!this.vanished.has(addr)) {
-      setImmediate(() => events.emit('open'));
+    if (this.vanished.has(addr) || this.refusing.has(addr)) {
+      this.#timers.after(this.refusing.has(addr) ? 0 : RPC_TABLE.session.endpoint.connectTimeoutMs, close);
+    } else {
+      this.#timers.after(this.handshakeMs, () => isClosed || events.emit('open'));
     }
     return {
       bufferedAmount: 0,
@@ -94,11 +114,12 @@ class TestManagers {
     const leader = this.leader === undefined ? {} : { leaderAddr: this.leader };
     switch (message.t) {
       case 'whoLeads':
+        this.queries += 1;
         return { t: 'leader', ...leader, managers: [] };
       case 'heartbeat':
         return { t: 'heartbeatAck' };
       case 'hello':
-        if (addr !== this.leader) {
+        if (addr !== this.leader || this.starting.has(addr)) {
           return { t: 'notLeader', ...leader, managers: [] };
         }
         this.sessions.push(addr);
@@ -147,7 +168,7 @@ describe('SessionClient', () => {
     [false, undefined],
   ])('signals a restart in the close code: %j', async (isRestart, code) => {
     const timers = new TestTimers();
-    const managers = new TestManagers();
+    const managers = new TestManagers(timers);
     const client = newClient(managers, timers);
     client.start();
     await timers.advance(1_000);
@@ -158,7 +179,7 @@ describe('SessionClient', () => {
 
   test('keeps its manager list when a manager reports an empty one', async () => {
     const timers = new TestTimers();
-    const managers = new TestManagers();
+    const managers = new TestManagers(timers);
     managers.leader = 'h2';
     const updates: unknown[] = [];
     const client = newClient(managers, timers, (list) => updates.push(list));
@@ -171,7 +192,7 @@ describe('SessionClient', () => {
 
   test('fails over to the new leader before the heartbeat timeout', async () => {
     const timers = new TestTimers();
-    const managers = new TestManagers();
+    const managers = new TestManagers(timers);
     const client = newClient(managers, timers);
     client.start();
     await timers.advance(3_000);
@@ -187,7 +208,7 @@ describe('SessionClient', () => {
 
   test('keeps the session with a slow leader', async () => {
     const timers = new TestTimers();
-    const managers = new TestManagers();
+    const managers = new TestManagers(timers);
     const client = newClient(managers, timers);
     client.start();
     await timers.advance(1_000);
@@ -202,7 +223,7 @@ describe('SessionClient', () => {
 
   test('finds the managers among its peers when all known ones are gone', async () => {
     const timers = new TestTimers();
-    const managers = new TestManagers();
+    const managers = new TestManagers(timers);
     ['h1', 'h2', 'h3', 'h4:2377'].forEach((addr) => managers.vanished.add(addr));
     managers.leader = 'h5:2377';
     const client = newClient(managers, timers);
@@ -214,13 +235,127 @@ describe('SessionClient', () => {
 
   test('finds the leader while a known manager is unreachable', async () => {
     const timers = new TestTimers();
-    const managers = new TestManagers();
+    const managers = new TestManagers(timers);
     managers.vanished.add('h1');
     managers.leader = 'h2';
     const client = newClient(managers, timers);
     client.start();
     await timers.advance(300);
     expect(managers.sessions).toEqual(['h2']);
+    await client.stop();
+  });
+});
+
+/** After a failover, all nodes search at once, and each connection costs a manager a TLS handshake. */
+describe('the search for the leader', () => {
+  function setUp(leader: string | undefined) {
+    const timers = new TestTimers();
+    const managers = new TestManagers(timers);
+    managers.leader = leader;
+    return { timers, managers, client: newClient(managers, timers) };
+  }
+
+  test.each([500, 2_500])('connects to each manager once during an election of %i ms', async (electionMs) => {
+    const { timers, managers, client } = setUp(undefined);
+    client.start();
+    await timers.advance(electionMs);
+    managers.leader = 'h2';
+    await timers.advance(400);
+    expect(managers.sessions).toEqual(['h2']);
+    expect(managers.dialed).toEqual(['h1', 'h2', 'h3']);
+    expect(managers.openCount).toBe(1);
+    await client.stop();
+  });
+
+  test('connects to each follower once when the leader fails', async () => {
+    const { timers, managers, client } = setUp('h1');
+    client.start();
+    await timers.advance(1_000);
+    managers.dialed.length = 0;
+    managers.vanished.add('h1');
+    await timers.advance(2_000);
+    managers.leader = 'h3';
+    await timers.advance(400);
+    expect(managers.sessions).toEqual(['h1', 'h3']);
+    expect(managers.dialed).toEqual(['h2', 'h3']);
+    await client.stop();
+  });
+
+  test('waits for a manager that is busy with the handshakes of other nodes', async () => {
+    const { timers, managers, client } = setUp('h1');
+    ['h4:2377', 'h5:2377'].forEach((addr) => managers.refusing.add(addr));
+    managers.handshakeMs = 8_000;
+    client.start();
+    await timers.advance(8_200);
+    expect(managers.sessions).toEqual(['h1']);
+    expect(managers.dialed.filter((addr) => !managers.refusing.has(addr))).toEqual(['h1', 'h2', 'h3']);
+    await client.stop();
+  });
+
+  test('slows down while the cluster has no quorum, and still contacts each manager', async () => {
+    const { timers, managers, client } = setUp(undefined);
+    ['h2', 'h3', 'h4:2377', 'h5:2377'].forEach((addr) => managers.refusing.add(addr));
+    client.start();
+    await timers.advance(20_000);
+    managers.queries = 0;
+    managers.dialed.length = 0;
+    await timers.advance(30_000);
+    expect(managers.queries).toBeLessThanOrEqual(35);
+    expect([2, 3]).toContain(managers.dialed.filter((addr) => addr === 'h1').length);
+    managers.leader = 'h1';
+    await timers.advance(1_300);
+    expect(managers.sessions).toEqual(['h1']);
+    await client.stop();
+  });
+
+  test('backs off while the new leader rejects sessions', async () => {
+    const { timers, managers, client } = setUp('h2');
+    managers.starting.add('h2');
+    client.start();
+    await timers.advance(2_000);
+    expect(managers.dialed.length).toBeLessThanOrEqual(10);
+    managers.starting.clear();
+    await timers.advance(1_000);
+    expect(managers.sessions).toEqual(['h2']);
+    await client.stop();
+  });
+
+  test('does not wait for a lost leader that the followers still report', async () => {
+    const { timers, managers, client } = setUp('h1');
+    managers.vanished.add('h1');
+    client.start();
+    await timers.advance(500);
+    managers.leader = 'h2';
+    await timers.advance(300);
+    expect(managers.sessions).toEqual(['h2']);
+    await client.stop();
+  });
+
+  test('closes its connections when the leader responds again, and when it stops', async () => {
+    const { timers, managers, client } = setUp('h1');
+    client.start();
+    await timers.advance(500);
+    managers.vanished.add('h1');
+    await timers.advance(1_400);
+    expect(managers.openCount).toBe(3);
+    managers.vanished.clear();
+    await timers.advance(1_000);
+    expect(managers.openCount).toBe(1);
+    managers.vanished.add('h1');
+    await timers.advance(1_000);
+    await client.stop();
+    expect(managers.openCount).toBe(0);
+  });
+
+  test('does not open a session with the certificate from before a renewal', async () => {
+    const { timers, managers, client } = setUp(undefined);
+    client.start();
+    await timers.advance(500);
+    client.reconnect();
+    expect(managers.openCount).toBe(0);
+    managers.leader = 'h1';
+    await timers.advance(300);
+    expect(managers.sessions).toEqual(['h1']);
     await client.stop();
   });
 });

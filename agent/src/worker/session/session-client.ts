@@ -7,7 +7,6 @@ import {
   CLOSE_RESTART,
   ManagerMessage,
   RPC_TABLE,
-  RpcClient,
   decodeFrame,
   encodeFrame,
   type AgentMessage,
@@ -17,21 +16,14 @@ import {
 
 import type { NodeTls } from '../../cluster/identity-store.ts';
 import { dialManager, type DialManager } from '../../cluster/manager-client.ts';
-import { fallbackAddresses, searchLeader, type LeaderResponse } from './leader-search.ts';
+import { LeaderSearch, type LeaderConnection, type LeaderSearchOptions } from './leader-search.ts';
 
-/**
- * Timeout from dialing to the welcome. The welcome requires a Raft commit, so a leader without quorum never sends it.
- */
+/** Timeout from the hello to the welcome, which requires a Raft commit. A leader without quorum never sends it. */
 const WELCOME_TIMEOUT_MS = 8_000;
-const RETRY_MIN_MS = 50;
-const RETRY_MAX_MS = 1_000;
+const RETRY = { baseMs: 20, maxMs: 1_000 };
 /** Backoff for a host that the leader rejects as a clone. */
 const CLONE_RETRY_MIN_MS = 1_000;
 const CLONE_RETRY_MAX_MS = 15_000;
-/** After this many failed attempts, the search includes other peers. */
-const FALLBACK_AFTER_ATTEMPTS = 8;
-/** Retry interval during a leader election. */
-const ELECTION_RETRY_MS = 100;
 /** The connection counts as dead after this many missed heartbeat acknowledgements. */
 const MISSED_HEARTBEATS_MAX = 3;
 /** After this fraction of the heartbeat interval without a response, the client checks for a new leader. */
@@ -77,13 +69,13 @@ export class SessionClient {
   #isRunning = false;
   #isOpen = false;
   #leaderHint: string | undefined;
-  #isElecting = false;
+  #search: LeaderSearch | undefined;
+  /** The connection to a new leader, which was found while the former session was still open. */
+  #successor: LeaderConnection | undefined;
   /** Consecutive rejections as a clone. */
   #cloneRejections = 0;
   #missedHeartbeats = 0;
   #cancelFailoverCheck: () => void = () => undefined;
-  #abortSearch: () => void = () => undefined;
-  #isCheckingFailover = false;
   #wake: (() => void) | undefined;
   #done: Promise<void> = Promise.resolve();
 
@@ -107,7 +99,7 @@ export class SessionClient {
   /** `isRestart` signals a restart, for which the leader waits longer than for a lost node. */
   async stop({ isRestart = false }: { readonly isRestart?: boolean } = {}): Promise<void> {
     this.#isRunning = false;
-    this.#abortSearch();
+    this.#cancelSearch();
     if (isRestart && this.#isOpen) {
       this.#socket?.close(CLOSE_RESTART);
       await resolvesWithin(this.#done, CLOSE_TIMEOUT_MS, this.#timers);
@@ -119,11 +111,13 @@ export class SessionClient {
 
   /** Closes the connection and reconnects immediately with the current identity. */
   reconnect(): void {
+    this.#cancelSearch();
     this.#socket?.close();
   }
 
   /** Like {@link reconnect}, for a connection that can no longer deliver a close frame. */
   drop(): void {
+    this.#cancelSearch();
     this.#socket?.terminate();
   }
 
@@ -140,73 +134,47 @@ export class SessionClient {
   async #run(): Promise<void> {
     let failures = 0;
     while (this.#isRunning) {
-      const addr = await this.#nextAddr(failures);
+      const connection = this.#successor ?? (await this.#findLeader({ expected: this.#expectedLeader() }));
+      this.#successor = undefined;
+      this.#leaderHint = undefined;
       const rejections = this.#cloneRejections;
-      const wasOpen = addr !== undefined && (await this.#attempt(addr));
+      const wasOpen = connection !== undefined && (await this.#attempt(connection));
       if (this.#cloneRejections > rejections) {
         await this.#pause(backoffMs(rejections, { baseMs: CLONE_RETRY_MIN_MS, maxMs: CLONE_RETRY_MAX_MS }));
       }
-      failures = wasOpen || this.#leaderHint !== undefined ? 0 : failures + 1;
-      const limitMs = backoffMs(failures, { baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS });
-      const waitMs = this.#isElecting ? ELECTION_RETRY_MS : limitMs;
-      await this.#pause(this.#leaderHint === undefined ? waitMs * (0.5 + this.#ports.random() / 2) : 10);
+      failures = wasOpen ? 0 : failures + 1;
+      await this.#pause(backoffMs(failures, RETRY) * (0.5 + this.#ports.random() / 2));
     }
   }
 
-  /** A method, so that TypeScript does not narrow the flag across an await. */
-  #isStopping(): boolean {
-    return !this.#isRunning;
-  }
-
-  async #nextAddr(failures: number): Promise<string | undefined> {
-    const hint = this.#leaderHint;
-    this.#leaderHint = undefined;
-    this.#isElecting = false;
-    if (hint !== undefined) {
-      return hint;
-    }
+  #expectedLeader(): string | undefined {
     const managers = this.#ports.managers();
-    const others =
-      failures < FALLBACK_AFTER_ATTEMPTS
-        ? []
-        : fallbackAddresses(managers, this.#ports.hosts(), this.#ports.random());
-    const addrs = [...new Set([...managers.map(({ addr }) => addr), ...others])];
-    if (addrs.length <= 1) {
-      return addrs[0];
-    }
-    const found = await this.#search(addrs, () => true);
-    this.#isElecting = found !== undefined && found.leaderAddr === undefined;
-    return found?.leaderAddr;
+    return this.#leaderHint ?? (managers.length === 1 ? managers[0]?.addr : undefined);
   }
 
-  /** Queries managers for the leader until one reports an address that passes `isAcceptable`. */
-  async #search(
-    addrs: readonly string[],
-    isAcceptable: (leaderAddr: string) => boolean,
-  ): Promise<LeaderResponse | undefined> {
-    const controller = new AbortController();
-    this.#abortSearch = () => {
-      controller.abort();
-    };
-    try {
-      const tls = await this.#ports.identity();
-      const found = await searchLeader({
-        addrs,
-        query: (addr, signal) =>
-          new RpcClient({
-            timers: this.#timers,
-            managers: () => [addr],
-            dialer: () => (_addr, endpoint) => this.#dial(addr, tls, endpoint),
-          }).call('findLeader', {}, signal),
-        isConclusive: ({ leaderAddr }) => leaderAddr !== undefined && isAcceptable(leaderAddr),
-        signal: controller.signal,
-      });
-      this.#learnManagers(found?.managers ?? []);
-      return found;
-    } catch (error) {
-      this.#ports.log.error({ err: errorMessage(error) }, 'failed to find the leader');
-      return undefined;
-    }
+  async #findLeader(options: LeaderSearchOptions): Promise<LeaderConnection | undefined> {
+    const ports = this.#ports;
+    this.#search = new LeaderSearch(
+      {
+        log: ports.log,
+        timers: this.#timers,
+        connect: async (addr) => this.#dial(addr, await ports.identity(), RPC_TABLE.session.endpoint),
+        managers: () => ports.managers(),
+        hosts: () => ports.hosts(),
+        managersReported: (managers) => this.#learnManagers(managers),
+        random: () => ports.random(),
+      },
+      options,
+    );
+    const connection = await this.#search.result;
+    this.#search = undefined;
+    return connection;
+  }
+
+  #cancelSearch(): void {
+    this.#search?.cancel();
+    this.#successor?.socket.terminate();
+    this.#successor = undefined;
   }
 
   /** Ignores the empty list of a manager that has just started. Without addresses, the client could never reconnect. */
@@ -230,55 +198,48 @@ export class SessionClient {
   }
 
   /** Resolves when the connection closes, with true if a session was established. */
-  async #attempt(addr: string): Promise<boolean> {
-    let tls: NodeTls;
-    let hello: Hello;
+  async #attempt({ addr, socket, closed }: LeaderConnection): Promise<boolean> {
+    this.#socket = socket;
+    let stopHeartbeat: (() => void) | undefined;
+    const stopWaiting = this.#timers.after(WELCOME_TIMEOUT_MS, () => {
+      socket.terminate();
+    });
+    const assembler = new AssignmentsAssembler();
+    socket.on('message', (data: Uint8Array) => {
+      const message = this.#decode(socket, data, assembler);
+      if (message?.t === 'welcome' && stopHeartbeat === undefined) {
+        stopWaiting();
+        stopHeartbeat = this.#opened(socket, addr, message);
+      } else if (message !== undefined) {
+        this.#receive(message);
+      }
+    });
+    void this.#sendHello(socket);
+    await closed;
+    const wasOpen = this.#isOpen;
+    stopWaiting();
+    stopHeartbeat?.();
+    this.#cancelFailoverCheck();
+    this.#search?.cancel();
+    if (wasOpen) {
+      this.#isOpen = false;
+      this.#ports.log.info({ addr }, 'manager session closed');
+      this.#ports.closed();
+    }
+    return wasOpen;
+  }
+
+  async #sendHello(socket: RpcSocket): Promise<void> {
     try {
-      [tls, hello] = await Promise.all([this.#ports.identity(), this.#ports.hello()]);
+      const hello = await this.#ports.hello();
+      if (this.#isRunning) {
+        socket.send(encodeFrame(hello));
+        return;
+      }
     } catch (error) {
       this.#ports.log.error({ err: errorMessage(error) }, 'failed to prepare a manager session');
-      return false;
     }
-    if (this.#isStopping()) {
-      return false;
-    }
-    const socket = this.#dial(addr, tls, RPC_TABLE.session.endpoint);
-    this.#socket = socket;
-    return new Promise((resolve) => {
-      let wasOpen = false;
-      let stopHeartbeat: () => void = () => undefined;
-      const stopWaiting = this.#timers.after(WELCOME_TIMEOUT_MS, () => {
-        socket.terminate();
-      });
-      socket.on('error', (error) => {
-        this.#ports.log.debug({ addr, err: errorMessage(error) }, 'failed to connect to a manager');
-      });
-      socket.on('open', () => {
-        socket.send(encodeFrame(hello));
-      });
-      const assembler = new AssignmentsAssembler();
-      socket.on('message', (data: Uint8Array) => {
-        const message = this.#decode(socket, data, assembler);
-        if (message?.t === 'welcome' && !wasOpen) {
-          wasOpen = true;
-          stopWaiting();
-          stopHeartbeat = this.#opened(socket, addr, message);
-        } else if (message !== undefined) {
-          this.#receive(message);
-        }
-      });
-      socket.on('close', () => {
-        stopWaiting();
-        stopHeartbeat();
-        this.#cancelFailoverCheck();
-        if (this.#isOpen && wasOpen) {
-          this.#isOpen = false;
-          this.#ports.log.info({ addr }, 'manager session closed');
-          this.#ports.closed();
-        }
-        resolve(wasOpen);
-      });
-    });
+    socket.terminate();
   }
 
   #decode(socket: RpcSocket, data: Uint8Array, assembler: AssignmentsAssembler): ManagerMessage | undefined {
@@ -322,35 +283,24 @@ export class SessionClient {
    * times out. The session stays open as long as they report the same leader.
    */
   async #checkFailover(socket: RpcSocket, addr: string): Promise<void> {
-    if (this.#isCheckingFailover) {
+    if (this.#search !== undefined || this.#successor !== undefined || !this.#isRunning) {
       return;
     }
-    this.#isCheckingFailover = true;
-    const isSuspect = (): boolean => this.#socket === socket && this.#isOpen && this.#missedHeartbeats > 0;
-    while (isSuspect()) {
-      const others = this.#ports
-        .managers()
-        .map((manager) => manager.addr)
-        .filter((other) => other !== addr);
-      const found = await this.#search(others, (leaderAddr) => leaderAddr !== addr);
-      const leaderAddr = found?.leaderAddr;
-      if (leaderAddr !== undefined && leaderAddr !== addr && isSuspect()) {
-        this.#ports.log.info(
-          { addr, leaderAddr },
-          'the leader stopped responding; switching to the new leader',
-        );
-        this.#leaderHint = leaderAddr;
-        socket.terminate();
-        break;
-      }
-      await this.#pause(ELECTION_RETRY_MS * 2);
+    this.#successor = await this.#findLeader({ excluded: addr });
+    if (this.#successor !== undefined) {
+      const leaderAddr = this.#successor.addr;
+      this.#ports.log.info(
+        { addr, leaderAddr },
+        'the leader stopped responding; switching to the new leader',
+      );
+      socket.terminate();
     }
-    this.#isCheckingFailover = false;
   }
 
   #receive(message: ManagerMessage): void {
     this.#missedHeartbeats = 0;
     this.#cancelFailoverCheck();
+    this.#search?.cancel();
     switch (message.t) {
       case 'heartbeatAck':
       case 'assignmentsPart':

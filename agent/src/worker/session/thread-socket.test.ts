@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { connect as connectTcp, createServer, type AddressInfo } from 'node:net';
 
 import { afterAll, expect, test } from 'vitest';
 
@@ -43,6 +44,23 @@ test('sends a limited number of heartbeats each time that the main thread falls 
   await expect.poll(() => echoed, { timeout: 10_000 }).toEqual([...stall, 'resync', ...stall]);
   socket.terminate();
   await once(socket, 'close');
+});
+
+test('waits longer for the handshake than for the TCP connection', async () => {
+  const [host = '', port] = (await managers.open('/session', () => ({}))).split(':');
+  const busy = createServer((client) => {
+    client.on('error', () => undefined);
+    setTimeout(() => client.pipe(connectTcp(Number(port), host)).pipe(client), 1_500);
+  });
+  await once(busy.listen(0, host), 'listening');
+  const socket = new ThreadSocket(`${host}:${String((busy.address() as AddressInfo).port)}`, managers.tls, {
+    ...RPC_ENDPOINTS.session,
+    connectTimeoutMs: 1_000,
+  });
+  await expect(once(socket, 'open')).resolves.toEqual([]);
+  socket.close();
+  await once(socket, 'close');
+  busy.close();
 });
 
 test.each([

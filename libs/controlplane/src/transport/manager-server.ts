@@ -56,6 +56,8 @@ export interface ManagerServerOptions {
 }
 
 const CONNECTIONS_MAX = 20_000;
+/** All nodes connect at once after a failover. The kernel limits it to `net.core.somaxconn`. */
+const BACKLOG = 4096;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 /** HTTP status lines by error code. */
@@ -127,7 +129,7 @@ export class ManagerServer {
         const message = `cannot listen on ${host}:${String(port)}: ${errorMessage(error)}`;
         reject(new SwarmError('failed_precondition', message, { cause: error }));
       });
-      this.#server.listen({ host, port }, resolve);
+      this.#server.listen({ host, port, backlog: BACKLOG }, resolve);
     });
     this.#server.removeAllListeners('error');
     this.#server.on('error', (error) => {

@@ -10,6 +10,8 @@ export interface RpcEndpoint {
   /** The field that selects the call. An `op` endpoint sends its errors without `t: 'refused'`. */
   readonly tag: 't' | 'op';
   readonly connectTimeoutMs: number;
+  /** Replaces `connectTimeoutMs` once the host has accepted the TCP connection. */
+  readonly handshakeTimeoutMs?: number;
   readonly frameBytesMax: number;
   /** Requests per connection. With 1, the server closes the connection after the response. */
   readonly requestsMax: number;
@@ -46,8 +48,11 @@ const CA = {
 } as const;
 
 export const RPC_ENDPOINTS = {
-  /** The dispatcher detects clones here, and reports the conflict to them. */
-  session: { ...DEFAULTS, path: '/session', rejectsClones: false },
+  /**
+   * The dispatcher detects clones here, and reports the conflict to them. After a failover, all nodes connect at once,
+   * and one that gave up early would only add another handshake.
+   */
+  session: { ...DEFAULTS, path: '/session', rejectsClones: false, handshakeTimeoutMs: 10_000 },
   followers: { ...DEFAULTS, path: '/channel', roles: ['manager'], connectTimeoutMs: 5_000 },
   join: { ...CA, path: '/ca/join', clientCertificate: 'optional', rejectsClones: false },
   /** A node that was off for longer than its certificate's lifetime has no other proof of identity. */

@@ -117,7 +117,7 @@ export const RPC_TABLE = {
     request: LeaderRequest,
     response: LeaderResponse,
     isLeaderOnly: false,
-    timeoutMs: 2_000,
+    timeoutMs: 4_000,
     retry: NO_REDIRECT,
   }),
   join: call({ ...CERTIFICATE, endpoint: RPC_ENDPOINTS.join }),

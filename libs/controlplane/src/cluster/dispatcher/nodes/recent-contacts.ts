@@ -1,6 +1,6 @@
 import type { Clock } from '@skep/kernel';
 
-/** An agent without a session queries all managers at least every 10 s, but abandons the slower queries. */
+/** An agent without a session connects to all managers again at least every 15 s. */
 const RECENT_MS = 30_000;
 
 /** The nodes that have recently connected to a follower, which they do only in search of a leader. */
