@@ -22,6 +22,8 @@ export interface TakeoverPorts extends ReadsState {
 interface Stall {
   readonly leaderId: string;
   readonly passes: number;
+  /** The most nodes that were ready in one of these passes. */
+  readonly readyMax: number;
 }
 
 interface Observation {
@@ -29,23 +31,32 @@ interface Observation {
   readonly managerIds: readonly string[];
   /** The leader, if this manager should replace it. */
   readonly unfitLeaderId: string | undefined;
+  readonly readyCount: number;
 }
 
 /**
  * Decides whether a follower requests the leadership. A new leader needs time to record its level, so each leader gets one
  * pass of grace. The followers wait one more pass each, in the order of their IDs, so that their requests do not race.
+ * The count restarts while nodes are returning, as after a power outage: another leader would have to start over with them.
  */
 export function decideTakeover(
   previous: Stall | undefined,
-  { nodeId, managerIds, unfitLeaderId: leaderId }: Observation,
+  { nodeId, managerIds, unfitLeaderId: leaderId, readyCount }: Observation,
 ): { readonly isDue: boolean; readonly stall?: Stall } {
   if (leaderId === undefined) {
     return { isDue: false };
   }
-  const passes = (previous?.leaderId === leaderId ? previous.passes : 0) + 1;
+  const { passes: earlier, readyMax } =
+    previous?.leaderId === leaderId && readyCount <= previous.readyMax
+      ? previous
+      : { passes: 0, readyMax: readyCount };
+  const passes = earlier + 1;
   const rank = managerIds.filter((id) => id !== leaderId && id < nodeId).length;
-  return passes > 1 + rank ? { isDue: true } : { isDue: false, stall: { leaderId, passes } };
+  return passes > 1 + rank ? { isDue: true } : { isDue: false, stall: { leaderId, passes, readyMax } };
 }
+
+const countReady = (tx: ReadTx): number =>
+  tx.list('node').filter(({ status }) => status.state === 'ready').length;
 
 /** Returns why a follower would be a better leader, given the nodes that reach it. */
 function takeoverReason(tx: ReadTx, leaderId: string, contacts: readonly string[]): string | undefined {
@@ -53,9 +64,7 @@ function takeoverReason(tx: ReadTx, leaderId: string, contacts: readonly string[
     return 'the leader is too old to continue the upgrade';
   }
   const stranded = contacts.filter((id) => (tx.get('node', id)?.status.state ?? 'ready') !== 'ready');
-  const isMajority =
-    stranded.length > 0 &&
-    stranded.length > tx.list('node').filter(({ status }) => status.state === 'ready').length;
+  const isMajority = stranded.length > 0 && stranded.length > countReady(tx);
   return isMajority ? 'most nodes reach this manager but not the leader' : undefined;
 }
 
@@ -82,6 +91,7 @@ export class LeadershipTakeover implements Controller {
       nodeId: ports.nodeId,
       managerIds,
       unfitLeaderId: reason === undefined ? undefined : leaderId,
+      readyCount: reason === undefined ? 0 : ports.view(countReady),
     });
     this.#stall = stall;
     if (isDue) {
