@@ -152,7 +152,7 @@ export class Scenarios {
       agentLagMs: this.#lagMs,
     });
     for (const [index, call] of profiled.entries()) {
-      const role = index === this.#leaderIndex ? 'leader' : index < MANAGERS ? 'follower' : 'agents';
+      const role = index === leaderIndex ? 'leader' : index < MANAGERS ? 'follower' : 'agents';
       const path = join(profileDirectory ?? '', `${scenario.replaceAll(' ', '-')}-${role}.cpuprofile`);
       await (index === this.#lostIndex ? undefined : (call as BenchManager['call'])('saveProfile', path));
     }

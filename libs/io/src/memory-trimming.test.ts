@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { releaseMemoryWhenIdle } from './memory-trimming.ts';
+import { limitGrowthOfLargeHeap, releaseMemoryWhenIdle } from './memory-trimming.ts';
 
 /** A fake process. `tick` runs one check and returns the actions that it triggered. */
 function fakeProcess(): { readonly tick: (busyShare: number) => string; readonly stop: () => void } {
@@ -57,4 +57,25 @@ test('does nothing after it is stopped', () => {
   const { tick, stop } = fakeProcess();
   stop();
   expect(tick(0.01)).toBe('');
+});
+
+test('limits the growth of a heap once, when it has become large', () => {
+  let tick: (() => void) | undefined;
+  const timers = {
+    after: (_: number, run: () => void) => {
+      tick = run;
+      return () => (tick = undefined);
+    },
+  };
+  let heapMb = 0;
+  const limitedAtMb: number[] = [];
+  limitGrowthOfLargeHeap(
+    timers,
+    () => heapMb * 2 ** 20,
+    () => limitedAtMb.push(heapMb),
+  );
+  for (heapMb of [20, 60, 120, 240]) {
+    tick?.();
+  }
+  expect(limitedAtMb).toEqual([120]);
 });

@@ -1,4 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 import { errorMessage, every, type Timers } from '@skep/kernel';
 
@@ -8,6 +8,9 @@ const CHECK_INTERVAL_MS = 10_000;
 const BUSY_SHARE_MIN = 0.05;
 /** Ten minutes: garbage accumulates slowly in an idle process. */
 const IDLE_CHECKS_MAX = 60;
+
+const LARGE_HEAP_BYTES = 96 * 1024 * 1024;
+const LARGE_HEAP_GROWTH_PERCENT = 50;
 
 interface DebugLog {
   debug(fields: object, message: string): void;
@@ -50,10 +53,28 @@ export function releaseMemoryWhenIdle(ports: MemoryPorts): () => void {
   });
 }
 
-/** Runs {@link releaseMemoryWhenIdle} for this process, including its threads. */
+/**
+ * Calls `limit` once when the heap has become large. By default, V8 lets a busy heap grow to four times its live size
+ * before it collects. A small process keeps the default, because the flag invalidates the code cache of Node's modules.
+ */
+export function limitGrowthOfLargeHeap(timers: Timers, heapBytes: () => number, limit: () => void): void {
+  const stop = every(timers, CHECK_INTERVAL_MS, () => {
+    if (heapBytes() >= LARGE_HEAP_BYTES) {
+      stop();
+      limit();
+    }
+  });
+}
+
+/** Runs {@link releaseMemoryWhenIdle} and {@link limitGrowthOfLargeHeap} for this process, including its threads. */
 export async function startMemoryTrimming(timers: Timers, logger: DebugLog): Promise<void> {
   let last = performance.eventLoopUtilization();
   const trim = await loadTrim(logger);
+  limitGrowthOfLargeHeap(
+    timers,
+    () => getHeapStatistics().used_heap_size,
+    () => setFlagsFromString(`--heap-growing-percent=${String(LARGE_HEAP_GROWTH_PERCENT)}`),
+  );
   releaseMemoryWhenIdle({
     timers,
     busyShare: () => {
