@@ -21,5 +21,6 @@ if (help !== undefined) {
   const child = spawn(NODE, argv, { cwd: ROOT, env, stdio: 'inherit' });
   // Ctrl-C in a terminal also reaches the child, which may have to clean up.
   process.on('SIGINT', () => undefined);
+  process.on('SIGTERM', () => child.kill());
   process.exitCode = await new Promise((resolve) => child.on('close', (code) => resolve(code ?? 1)));
 }

@@ -182,7 +182,8 @@ export class Scenarios {
     if (Date.now() - this.#progressAtMs >= PROGRESS_MS) {
       this.#progressAtMs = Date.now();
       console.error(
-        `${String(totals.assigned)} agents connected, ${String(totals.current)} tasks up to date`,
+        `${String(totals.assigned)} agents connected, ${String(totals.current)} tasks up to date, ` +
+          `${String(this.#fleet.falseTimeouts.size)} false timeouts`,
       );
     }
     return totals;

@@ -1,6 +1,6 @@
 /* The session thread loads this module, so it must not import schemas, which take much memory. */
 import { X509Certificate } from 'node:crypto';
-import type { ConnectionOptions, SecureContextOptions } from 'node:tls';
+import { createSecureContext, type ConnectionOptions, type SecureContextOptions } from 'node:tls';
 
 import { WebSocket } from 'ws';
 
@@ -8,6 +8,10 @@ import { SwarmError } from '@skep/kernel/errors';
 import { CHANNEL_FRAME_BYTES_MAX, type RpcEndpoint } from '@skep/wire/endpoints';
 
 import type { NodeTls } from './identity-store.ts';
+
+const IDENTITIES_MAX = 256;
+/** Loading a key and its certificates takes longer than a handshake. */
+const optionsByIdentity = new Map<string, ConnectionOptions>();
 
 export function openManagerSocket(addr: string, endpoint: RpcEndpoint, tls: ConnectionOptions): WebSocket {
   return new WebSocket(`wss://${addr}${endpoint.path}`, {
@@ -32,9 +36,19 @@ export function tlsOptionsOf({ certificatePem, keyPem, caPem }: NodeTls): Secure
 
 /** Mutual TLS 1.3 with a manager of the same cluster. The host name proves nothing, so it is not verified. */
 export function managerTlsOptions(tls: NodeTls): ConnectionOptions {
+  const key = tls.certificatePem + tls.keyPem + tls.caPem;
+  const options = optionsByIdentity.get(key) ?? createManagerTlsOptions(tls);
+  if (optionsByIdentity.size >= IDENTITIES_MAX) {
+    optionsByIdentity.clear();
+  }
+  optionsByIdentity.set(key, options);
+  return options;
+}
+
+function createManagerTlsOptions(tls: NodeTls): ConnectionOptions {
   const own = new X509Certificate(tls.certificatePem).toLegacyObject();
   return {
-    ...tlsOptionsOf(tls),
+    secureContext: createSecureContext(tlsOptionsOf(tls)),
     servername: '',
     checkServerIdentity: (_host, certificate) =>
       certificate.subject.OU === 'swarm-manager' && certificate.subject.O === own.subject.O

@@ -19,7 +19,7 @@ const QUERY_INTERVAL_SHARE = 0.1;
 const CONNECTION_AGE_MAX_MS = 15_000;
 /** The expected leader has this long to accept the connection before the search includes the other managers. */
 const HEAD_START_MS = 500;
-/** After this long, the search includes other peers, which it selects again in each interval. */
+/** After this long without a reported leader, the search includes other peers. Each interval selects new ones. */
 const FALLBACK_AFTER_MS = 3_000;
 const FALLBACK_INTERVAL_MS = 1_000;
 /** Maximum number of peers to query at once. */
@@ -115,36 +115,40 @@ export class LeaderSearch {
   }
 
   #tick(): void {
+    const candidates = this.#candidates();
     for (const [addr, probe] of this.#probes) {
       const isDue = this.#elapsedMs >= probe.dueAtMs;
-      if (isDue && probe.state === 'idle' && this.#elapsedMs < probe.expiresAtMs) {
+      if (probe.state === 'closed' && !candidates.includes(addr)) {
+        this.#probes.delete(addr);
+      } else if (isDue && probe.state === 'idle' && this.#elapsedMs < probe.expiresAtMs) {
         this.#query(probe);
       } else if (isDue && probe.state !== 'closed') {
         this.#ports.log.debug({ addr }, 'closing a connection of the leader search');
         probe.connection?.socket.terminate();
       }
     }
-    this.#candidates().forEach((addr) => void this.#connect(addr));
+    const hasPendingPeers = [...this.#probes].some(
+      ([addr, { state }]) => state === 'connecting' && !candidates.includes(addr),
+    );
+    [...candidates, ...(hasPendingPeers ? [] : this.#peers())].forEach((addr) => void this.#connect(addr));
   }
 
   #candidates(): string[] {
-    const { expected, excluded } = this.#options;
+    const { expected } = this.#options;
     const first = expected === undefined ? [] : [expected];
     const hasFailed = first.some((addr) => (this.#probes.get(addr)?.failures ?? 0) > 0);
     if (expected !== undefined && !hasFailed && this.#elapsedMs < HEAD_START_MS) {
       return first;
     }
-    const managers = this.#ports.managers();
-    const needsPeers =
-      excluded === undefined &&
-      this.#elapsedMs >= FALLBACK_AFTER_MS &&
-      this.#elapsedMs % FALLBACK_INTERVAL_MS === 0;
-    return [
-      ...first,
-      ...this.#reports.values(),
-      ...managers.map(({ addr }) => addr),
-      ...(needsPeers ? fallbackAddresses(managers, this.#ports.hosts(), this.#ports.random()) : []),
-    ];
+    return [...first, ...this.#reports.values(), ...this.#ports.managers().map(({ addr }) => addr)];
+  }
+
+  #peers(): string[] {
+    const ports = this.#ports;
+    const isDue = this.#elapsedMs >= FALLBACK_AFTER_MS && this.#elapsedMs % FALLBACK_INTERVAL_MS === 0;
+    return isDue && this.#options.excluded === undefined && this.#reports.size === 0
+      ? fallbackAddresses(ports.managers(), ports.hosts(), ports.random())
+      : [];
   }
 
   async #connect(addr: string): Promise<void> {

@@ -28,6 +28,8 @@ const CLONE_RETRY_MAX_MS = 15_000;
 const MISSED_HEARTBEATS_MAX = 3;
 /** After this fraction of the heartbeat interval without a response, the client checks for a new leader. */
 const SUSPECT_AFTER = 0.5;
+/** Timers run before frames are read. If this process was blocked, the response is among those frames. */
+const READ_DELAY_MS = 50;
 /** Timeout for the close handshake on shutdown. */
 const CLOSE_TIMEOUT_MS = 500;
 const BUFFERED_BYTES_MAX = 8 * 1024 * 1024;
@@ -273,7 +275,10 @@ export class SessionClient {
       this.#cancelFailoverCheck();
       this.#cancelFailoverCheck = this.#timers.after(welcome.heartbeatMs * SUSPECT_AFTER, () => {
         this.#ports.heartbeatLate?.();
-        void this.#checkFailover(socket, addr);
+        this.#cancelFailoverCheck = this.#timers.after(
+          READ_DELAY_MS,
+          () => void this.#checkFailover(socket, addr),
+        );
       });
     });
   }
