@@ -27,7 +27,7 @@ export {
 } from './errors.ts';
 export { decodeFileName, encodeFileName } from './file-name.ts';
 export { Listeners } from './listeners.ts';
-export { setOrDelete } from './maps.ts';
+export { memoizeByObject, setOrDelete } from './maps.ts';
 export { LFS_POINTER_BYTES_MAX, isLfsPointer } from './git-lfs.ts';
 export {
   formatHost,

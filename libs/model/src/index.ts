@@ -82,6 +82,7 @@ export {
   hasImplicitPort,
   standardPortOf,
   routeLabelOf,
+  hasAccessList,
   routesOf,
 } from './route-labels.ts';
 export { RATE_PERIODS } from './route-basics.ts';

@@ -1,6 +1,7 @@
 import {
   SwarmError,
   containsIp,
+  memoizeByObject,
   overlapsPrefix,
   parseIp,
   parsePrefix,
@@ -19,9 +20,11 @@ import type { ReadTx } from '@skep/store';
 
 import { hostAddressesOf } from './ports.ts';
 
+const cachedRangesOf = memoizeByObject(rangesOfNode);
+
 /** Returns the addresses of all nodes and the host networks that they report. */
 export function hostRanges(tx: ReadTx): HostRange[] {
-  return tx.list('node').flatMap(rangesOfNode);
+  return tx.list('node').flatMap(cachedRangesOf);
 }
 
 export function localSubnets(tx: ReadTx): IpPrefix[] {

@@ -5,6 +5,7 @@ import {
   formatIp,
   formatPrefix,
   lastOf,
+  memoizeByObject,
   ok,
   overlapsPrefix,
   parseIp,
@@ -46,9 +47,9 @@ function usedSubnets(tx: ReadTx, exceptId?: string): IpPrefix[] {
   return tx.list('network').flatMap((network) => (network.id === exceptId ? [] : subnetsOf(network)));
 }
 
-function subnetsOf({ ipam, spec }: Network): IpPrefix[] {
-  return (ipam ?? (spec.ipam?.configs ?? []).filter(hasSubnet)).map(({ subnet }) => requirePrefix(subnet));
-}
+const subnetsOf = memoizeByObject(({ ipam, spec }: Network): readonly IpPrefix[] =>
+  (ipam ?? (spec.ipam?.configs ?? []).filter(hasSubnet)).map(({ subnet }) => requirePrefix(subnet)),
+);
 
 /** Names the owner of an overlapping subnet. The networks of other projects are not visible to the caller. */
 function describeOwner(tx: ReadTx, { id, spec }: Pick<Network, 'id' | 'spec'>, subnet: IpPrefix): string {

@@ -1,4 +1,4 @@
-import { parseHostPort } from '@skep/kernel';
+import { parseHostPort, memoizeByObject } from '@skep/kernel';
 import { IMAGE_PORT_LABEL, dockerPortOf, type Node } from '@skep/model';
 import {
   NODE_PORTS_LABEL,
@@ -24,13 +24,9 @@ export function knownReservations(tx: ReadTx): KnownReservation[] {
   ];
 }
 
-const nodeReservations = new WeakMap<Node, readonly KnownReservation[]>();
-
-function reservationsOn(node: Node): readonly KnownReservation[] {
-  const reservations = nodeReservations.get(node) ?? portsOf(node).map((port) => ({ ...port, node }));
-  nodeReservations.set(node, reservations);
-  return reservations;
-}
+const reservationsOn = memoizeByObject((node: Node): readonly KnownReservation[] =>
+  portsOf(node).map((port) => ({ ...port, node })),
+);
 
 /** Nodes up to 0.3.0 do not report their ports. Some follow from their other fields. */
 function portsOf({ description, manager }: Node): ReservedPort[] {

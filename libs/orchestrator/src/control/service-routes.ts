@@ -4,6 +4,7 @@ import {
   claimedDomainsOf,
   domainClaimsOf,
   formatDomain,
+  hasAccessList,
   identityHeadersOf,
   isMiddlewareLabel,
   isPredefinedNetwork,
@@ -201,10 +202,7 @@ export function assertAccessLists(
   if (
     isStackDeploy !== true &&
     !isDeepEqual(listsOf(spec), current && listsOf(current)) &&
-    routesOf(spec).some(
-      ({ allow, basicAuth, maintenanceAllow }) =>
-        allow.length > 0 || (basicAuth ?? maintenanceAllow) !== undefined,
-    )
+    routesOf(spec).some(hasAccessList)
   ) {
     assertAccessEntries(tx, countAccessEntries(tx), countAccessEntries(tx, { id: ownId, spec }));
   }

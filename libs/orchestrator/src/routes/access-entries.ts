@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, memoizeByObject } from '@skep/kernel';
 import { isProxyNode, proxySettingsOf, routesOf, supports, type Route, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
@@ -13,7 +13,7 @@ export function countAccessEntries(
   change?: { readonly id: string | undefined; readonly spec: ServiceSpec },
 ): number {
   const specs = tx
-    .find('service', 'hasRoutes')
+    .find('service', 'hasAccessLists')
     .filter(({ id }) => id !== change?.id)
     .map(({ spec }) => spec);
   const lists = [...specs, ...(change === undefined ? [] : [change.spec])].flatMap((spec) =>
@@ -53,10 +53,4 @@ function hasOlderProxy(tx: ReadTx): boolean {
     );
 }
 
-const allowListKeys = new WeakMap<Route, string>();
-
-function allowListKeyOf(route: Route): string {
-  const key = allowListKeys.get(route) ?? route.allow.join();
-  allowListKeys.set(route, key);
-  return key;
-}
+const allowListKeyOf = memoizeByObject((route: Route) => route.allow.join());

@@ -1,4 +1,4 @@
-import { defined, encodeCbor, sha256Hex } from '@skep/kernel';
+import { defined, encodeCbor, sha256Hex, memoizeByObject } from '@skep/kernel';
 import {
   compareTaskStates,
   isTerminalState,
@@ -26,17 +26,13 @@ const RECENT_MAX = 10;
 const HASH_LENGTH = 16;
 
 /** Thousands of tasks can share one spec object. */
-const hashes = new WeakMap<TaskSpec, string>();
-
 /**
  * Digests are keyed by content, so whatever restores a spec also restores its digest. Tasks that an update keeps have
  * the same hash as those that it creates. A static VIP and the placement do not count.
  */
-function specHashOf(spec: TaskSpec): string {
-  const hash = hashes.get(spec) ?? sha256Hex(encodeCbor(immutablePart(spec))).slice(0, HASH_LENGTH);
-  hashes.set(spec, hash);
-  return hash;
-}
+const specHashOf = memoizeByObject((spec: TaskSpec) =>
+  sha256Hex(encodeCbor(immutablePart(spec))).slice(0, HASH_LENGTH),
+);
 
 function entryOf({ imageDigests }: Service, spec: TaskSpec): RevisionDigest | undefined {
   return imageDigests?.find(({ specHash }) => specHash === specHashOf(spec));

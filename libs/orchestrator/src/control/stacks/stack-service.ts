@@ -1,4 +1,4 @@
-import { SwarmError, encodeCbor, sha256Hex } from '@skep/kernel';
+import { SwarmError, encodeCbor, sha256Hex, memoizeByObject } from '@skep/kernel';
 import {
   DATA_SOURCES_LABEL,
   FILE_DIGEST_LABEL,
@@ -213,14 +213,8 @@ const sourcesIn = ({ labels }: ServiceSpec): string | undefined => labels?.[DATA
 const digestIn = ({ labels }: ServiceSpec): string | undefined => labels?.[FILE_DIGEST_LABEL];
 
 /** A deploy needs the digest of each spec up to three times. */
-const fileDigests = new WeakMap<ServiceSpec, string>();
-
 /** The spec still references secrets and configs by name, so new data does not change the digest. */
-function fileDigest(spec: ServiceSpec): string {
-  const digest = fileDigests.get(spec) ?? digestOf(canonicalSpec(spec));
-  fileDigests.set(spec, digest);
-  return digest;
-}
+const fileDigest = memoizeByObject((spec: ServiceSpec) => digestOf(canonicalSpec(spec)));
 
 const digestOf = (spec: ServiceSpec): string =>
   sha256Hex(encodeCbor(withoutStamps(spec))).slice(0, DIGEST_LENGTH);
