@@ -1,5 +1,6 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
+import { setPriority } from 'node:os';
 import { join } from 'node:path';
 
 import { LINEARIZABLE, type Client } from '@skep/contract';
@@ -24,6 +25,8 @@ import { MANAGERS, nodeAddress, stackSource, type FleetShape } from './fleet-sha
 
 /** They share an event loop and a session thread. */
 const AGENTS_PER_PROCESS = 125;
+/** Real agents have their own hosts, so they must not starve the managers' garbage collection threads. */
+const AGENT_NICE = 15;
 const PARALLEL_REQUESTS = 4;
 const PROXY_LABEL = 'edge';
 
@@ -54,6 +57,7 @@ export class BenchFleet {
     this.#children = Array.from({ length: Math.ceil(options.shape.nodes / AGENTS_PER_PROCESS) }, () =>
       fork(new URL('agent-process.ts', import.meta.url), { execArgv }),
     );
+    this.#children.forEach(({ pid = 0 }) => setPriority(pid, AGENT_NICE));
     this.processes = this.#children.map((child) => remoteOf(child));
   }
 
@@ -146,7 +150,10 @@ export class BenchFleet {
     const { shape } = this.#options;
     const headers = { ...LINEARIZABLE, 'x-skep-project': '*' };
     const { items: networks } = await client.call('listNetworks', { headers });
-    const { items } = await client.call('listTasks', { query: { state: 'running' }, headers });
+    const { items: started } = await client.call('listTasks', { query: { state: 'running' }, headers });
+    // A lost node may have started the tasks that were assigned to it, so they keep their routes.
+    const { items: assigned } = await client.call('listTasks', { query: { state: 'assigned' }, headers });
+    const items = [...started, ...assigned];
     const ingressId = networks.find(({ spec }) => spec.ingress)?.id ?? '';
     const tasks = items.map(
       ({ id, nodeId = '', serviceName, desiredState, networks: joined }): ExpectedTask => {

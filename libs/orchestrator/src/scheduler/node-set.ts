@@ -37,10 +37,15 @@ export class NodeSet {
   #systemReserved: Cluster['systemReserved'];
 
   static fromStore(tx: ReadTx): NodeSet {
+    const set = NodeSet.withoutTasks(tx);
+    tx.list('task').forEach((task) => set.syncTask(task.id, task));
+    return set;
+  }
+
+  static withoutTasks(tx: ReadTx): NodeSet {
     const set = new NodeSet();
     set.syncCluster(tx.cluster());
     tx.list('node').forEach((node) => set.syncNode(node.id, node));
-    tx.list('task').forEach((task) => set.syncTask(task.id, task));
     return set;
   }
 

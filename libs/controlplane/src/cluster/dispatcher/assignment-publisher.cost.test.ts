@@ -3,6 +3,7 @@ import { countReads } from '@skep/store/testing';
 import { expect, test } from 'vitest';
 
 import { aCluster } from '../loops/testing/mini-cluster.ts';
+import { INDEX_STEP } from './assignment-publisher.ts';
 import { DEFERRED_BURST, DEFERRED_INTERVAL_MS } from './flush-scheduler.ts';
 import { PublishedState, type Receiver } from './testing/published-state.ts';
 
@@ -137,6 +138,17 @@ test.each([3, 30])('a new leader does not resend %i routes and their tasks', (se
     'network',
     'proxy',
   ]);
+});
+
+test('a new leader indexes many tasks in steps, and sends nothing until it has indexed all', async () => {
+  const fleet = new Fleet({ services: 10, replicas: INDEX_STEP / 4 });
+  const { held } = fleet.receivers[1]!;
+  const { byQuery } = await countReads(() => fleet.publisher.rebuild());
+  expect(byQuery['get task']).toBe(INDEX_STEP);
+  const resumed = fleet.reconnect(fleet.receivers[1]!);
+  fleet.pass(10);
+  expect(resumed.updates).toHaveLength(1);
+  expect(resumed.held).toEqual(held);
 });
 
 test('an older agent gets everything again', () => {

@@ -13,6 +13,9 @@ import { ROUTED, reachOf, networkIdsOf } from './assignments/wire-objects.ts';
 import { FlushScheduler } from './flush-scheduler.ts';
 import type { AgentSession } from './session/agent-session.ts';
 
+/** The tasks that one step of a rebuild adds to the indexes. */
+export const INDEX_STEP = 1000;
+
 interface Ports extends ReadsState {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -26,6 +29,7 @@ export class AssignmentPublisher {
   readonly #shared = new ChangeCache();
   readonly #feeds = new AssignmentFeeds();
   readonly #scheduler: FlushScheduler<AgentSession>;
+  #unindexedIds: string[] = [];
 
   constructor(ports: Ports) {
     this.#ports = ports;
@@ -36,17 +40,16 @@ export class AssignmentPublisher {
     });
   }
 
-  /** Rebuilds the indexes from the store, after an election or a snapshot restore. */
+  /** Starts to rebuild the indexes, after an election or a snapshot restore. The next flushes complete them. */
   rebuild(): void {
     const { members, services } = this.#indexes;
     members.clear();
     services.clear();
     this.#feeds.clear();
     this.#ports.view((tx) => {
-      for (const member of [...tx.list('task'), ...tx.list('attachment')]) {
-        members.set(member.id, networkIdsOf(member));
-      }
       tx.list('service').forEach((service) => services.set(service.id, reachOf(service)));
+      this.#unindexedIds = [...tx.list('task'), ...tx.list('attachment')].map(({ id }) => id);
+      this.#indexMembers(tx);
     });
   }
 
@@ -103,6 +106,15 @@ export class AssignmentPublisher {
     this.#feeds.clear();
   }
 
+  /** Does one short step of a rebuild. Returns true if the indexes are complete. */
+  #indexMembers(tx: ReadTx): boolean {
+    for (const id of this.#unindexedIds.splice(0, INDEX_STEP)) {
+      const member = tx.get('task', id) ?? tx.get('attachment', id);
+      this.#indexes.members.set(id, member === undefined ? [] : networkIdsOf(member));
+    }
+    return this.#unindexedIds.length === 0;
+  }
+
   #hasRoutes(): boolean {
     const [serviceId] = this.#indexes.services.idsOn(ROUTED);
     return serviceId !== undefined;
@@ -121,7 +133,7 @@ export class AssignmentPublisher {
     this.#ports.view((tx) => {
       const view = assignmentView(tx, this.#indexes, this.#shared);
       for (const session of sessions) {
-        if (!session.flush(view, this.#feeds)) {
+        if (!this.#indexMembers(tx) || !session.flush(view, this.#feeds)) {
           this.#scheduler.schedule(session);
         }
         this.#subscribers.upsert(session);

@@ -1,4 +1,5 @@
 import { SESSION_LEVEL_LABEL, STACK_LABEL, START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
+import { NodeSet } from '@skep/orchestrator';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
 import { createPayload, removePayload } from '@skep/orchestrator/control/payload';
 import {
@@ -11,9 +12,10 @@ import { deployStack, removeStack } from '@skep/orchestrator/control/stacks/stac
 import { stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
 import type { WriteTx } from '@skep/store';
 import { countReads, excessReads, type ReadCounts } from '@skep/store/testing';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 
 import { withAdmission } from '../../consensus/state/state-access.ts';
+import { REBUILD_STEP } from './control-loops.ts';
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 
 const SETTLE_MS = 20_000;
@@ -115,12 +117,8 @@ describe('the work of the leader', () => {
       'an update of a service with a domain',
       (cluster) => command(cluster, (tx) => restartService(tx, { service: 'site1' })),
     ],
-    // Each node can reserve ports, and one limit covers the access lists of all routes.
-    [
-      'an update of a stack',
-      (cluster) => deploy(cluster, 'p0--app', 8000, 'good:2'),
-      ['find service hasRoutes', 'list node'],
-    ],
+    // Each node can reserve ports.
+    ['an update of a stack', (cluster) => deploy(cluster, 'p0--app', 8000, 'good:2'), ['list node']],
     ['a stop of a stack', (cluster) => command(cluster, (tx) => stopStack(tx, 'p1--app', 'ann'))],
     ['a removal of a stack', (cluster) => command(cluster, (tx) => removeStack(tx, 'p1--app'))],
     [
@@ -159,4 +157,31 @@ describe('the work of the leader', () => {
     const [small, large] = await readsOf(operation);
     expect(large.total).toBeLessThan(3.3 * small.total);
   });
+});
+
+test('a new leader reads many tasks in steps, and runs no pass until it has read all', () => {
+  const cluster = new MiniCluster();
+  const replicas = REBUILD_STEP + 100;
+  const runningOn = (id: string) =>
+    cluster.view.tasksByNode(id).filter(({ status }) => status.state === 'running');
+  cluster.addNode('n0');
+  command(cluster, (tx) => createService(tx, aSpec('big', replicas), cluster));
+  cluster.until(() => runningOn('n0').length === replicas);
+  const last = aSpec('last', 1);
+  const exclusive = {
+    ports: [{ protocol: 'tcp', targetPort: 80, publishedPort: 80, publishMode: 'host' } as const],
+  };
+  command(cluster, (tx) => createService(tx, { ...last, endpoint: exclusive }, cluster));
+  cluster.pass(SETTLE_MS);
+
+  cluster.loops.stop();
+  const syncTask = vi.spyOn(NodeSet.prototype, 'syncTask');
+  cluster.loops.start();
+  expect(syncTask).toHaveBeenCalledTimes(REBUILD_STEP);
+  syncTask.mockRestore();
+  // Only the task that is read last shows that the port is in use.
+  command(cluster, (tx) => scaleService(tx, { service: 'last', replicas: 2 }));
+  cluster.pass(SETTLE_MS);
+  expect(runningOn('n0')).toHaveLength(replicas + 1);
+  expect(cluster.view.tasksByNode('').map(({ status }) => status.state)).toEqual(['pending']);
 });

@@ -32,6 +32,9 @@ export interface ControlLoopPorts extends ReadsState {
 /** The maximum number of new tasks per pass: as many as fit into one log entry. */
 const PASS_CREATE_MAX = 200;
 
+/** The tasks that a rebuild reads before it yields to the event loop. */
+export const REBUILD_STEP = 2000;
+
 /** The bounds of the retry interval for unschedulable tasks. It grows with the number of tasks and nodes. */
 const RETRY_MIN_MS = 10;
 const RETRY_MAX_MS = 100;
@@ -109,7 +112,7 @@ export class ControlLoops {
   }
 
   #rebuild(): void {
-    this.#ports.view((tx) => this.#work.rebuild(tx));
+    this.#ports.view((tx) => this.#work.rebuild(tx, REBUILD_STEP));
     this.#schedulePass();
   }
 
@@ -119,7 +122,9 @@ export class ControlLoops {
       return;
     }
     const nowMs = this.#ports.clock.nowMs();
-    const atMs = Math.max(nowMs + this.#backoffMs(), this.#nextWorkMs(nowMs));
+    const atMs = this.#work.isRebuilding
+      ? nowMs
+      : Math.max(nowMs + this.#backoffMs(), this.#nextWorkMs(nowMs));
     // Timers use the monotonic clock, so one that is overdue has missed a jump of the wall clock.
     if (atMs >= this.#passAtMs && nowMs - this.#passAtMs < CLOCK_JUMP_MS) {
       return;
@@ -154,6 +159,11 @@ export class ControlLoops {
   #startPass(): void {
     this.#cancelPass = undefined;
     this.#passAtMs = Number.POSITIVE_INFINITY;
+    if (this.#work.isRebuilding) {
+      this.#ports.view((tx) => this.#work.readTasks(tx, REBUILD_STEP));
+      this.#schedulePass();
+      return;
+    }
     const nowMs = this.#ports.clock.nowMs();
     this.#lastPlaceMs = Math.min(this.#lastPlaceMs, nowMs);
     if (this.#isRepairDue(nowMs)) {

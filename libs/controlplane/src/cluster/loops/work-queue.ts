@@ -126,6 +126,7 @@ export class WorkQueue {
   hasNewNetworks = false;
   /** Tasks may run without a binding to their volumes; see `adoptTasks`. */
   isAdoptionDue = false;
+  #unreadTaskIds: string[] = [];
 
   get hasServices(): boolean {
     return this.services.size > 0 || this.slots.size > 0 || this.growth.size > 0;
@@ -139,9 +140,14 @@ export class WorkQueue {
     );
   }
 
+  /** Whether {@link rebuild} has left tasks for {@link readTasks}. No pass may run until they are read. */
+  get isRebuilding(): boolean {
+    return this.#unreadTaskIds.length > 0;
+  }
+
   /** Rebuilds the queue from the store, after an election, a snapshot restore or repeated failures. */
-  rebuild(tx: ReadTx): void {
-    this.nodes = NodeSet.fromStore(tx);
+  rebuild(tx: ReadTx, tasksMax: number = Infinity): void {
+    this.nodes = NodeSet.withoutTasks(tx);
     this.waiting.clear();
     this.slots.clear();
     this.settled.clear();
@@ -150,15 +156,22 @@ export class WorkQueue {
     for (const service of tx.list('service')) {
       this.#onService(service.id, service);
     }
-    for (const task of tx.list('task')) {
+    this.#unreadTaskIds = tx.list('task').map(({ id }) => id);
+    this.readTasks(tx, tasksMax);
+    this.isRetryDue = true;
+    this.hasNewNetworks = true;
+    this.isAdoptionDue = true;
+  }
+
+  /** Continues a rebuild. */
+  readTasks(tx: ReadTx, count: number): void {
+    for (const task of this.#unreadTaskIds.splice(0, count).flatMap((id) => tx.get('task', id) ?? [])) {
+      this.nodes.syncTask(task.id, task);
       this.services.add(task.serviceId);
       if (isWaiting(task)) {
         this.waiting.add(task.id);
       }
     }
-    this.isRetryDue = true;
-    this.hasNewNetworks = true;
-    this.isAdoptionDue = true;
   }
 
   /** Queues the work of a pass again, because its writes were not committed, or only some of them. */
