@@ -137,7 +137,10 @@ export abstract class ReadQueries implements ReadTx {
   }
 }
 
-/** Returns a view that stays valid while later entries are applied. It costs a shallow copy of all tables and indexes. */
+/**
+ * Returns a view that stays valid while later entries are applied, until the next call for this store. The first call
+ * copies all tables and indexes, and later ones only the changes.
+ */
 export function detachedView(tx: ReadTx): ReadTx {
   assert(tx instanceof StateView, 'only the complete view of a store can be detached');
   return tx.detached();
@@ -173,7 +176,7 @@ export class StateView extends ReadQueries {
   }
 
   detached(): StateView {
-    return new StateView(this.#state.copyObjects());
+    return new StateView(this.#state.mirrorObjects());
   }
 
   override tasksByService(serviceId: string): Task[] {

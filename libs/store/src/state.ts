@@ -37,6 +37,7 @@ export class StoreState {
   readonly history = new HistoryLog();
   auditHead: AuditHead | undefined;
   readonly recent = new Map<string, RecentEntry>();
+  #mirror: StateMirror | undefined;
 
   get(kind: Kind, id: string): AnyObject | undefined {
     return this.tables[kind].get(id);
@@ -55,6 +56,12 @@ export class StoreState {
     return copy;
   }
 
+  /** Like {@link copyObjects}, but reuses the copy of the previous call, which becomes invalid. */
+  mirrorObjects(): StoreState {
+    this.#mirror ??= new StateMirror(this);
+    return this.#mirror.catchUp();
+  }
+
   /** Inserts or replaces an object, or deletes it if `next` is undefined. */
   replace(kind: Kind, id: string, next: AnyObject | undefined): void {
     const table = this.tables[kind] as Map<string, AnyObject>;
@@ -64,6 +71,7 @@ export class StoreState {
       this.cachedTasks.delete((next as Task | undefined)?.serviceId ?? '');
     }
     this.indexes.move(kind, previous, next);
+    this.#mirror?.changed(kind, id);
     if (next === undefined) {
       table.delete(id);
     } else {
@@ -129,5 +137,47 @@ export class StoreState {
     } else {
       this.addressCounts.set(networkId, count);
     }
+  }
+}
+
+/** A copy of a state's objects that catches up on request, at the cost of the changes since the last request. */
+class StateMirror {
+  readonly #source: StoreState;
+  #copy: StoreState | undefined;
+  readonly #changed = new Map<string, { readonly kind: Kind; readonly id: string }>();
+
+  constructor(source: StoreState) {
+    this.#source = source;
+  }
+
+  changed(kind: Kind, id: string): void {
+    if (this.#copy === undefined) {
+      return;
+    }
+    this.#changed.set(`${kind}/${id}`, { kind, id });
+    // A new copy is cheaper by now. This also frees a mirror that is no longer used.
+    if (this.#changed.size > this.#source.claims.size + this.#source.tables.task.size) {
+      this.#copy = undefined;
+      this.#changed.clear();
+    }
+  }
+
+  /** Returns the copy, which stays unchanged until the next call. */
+  catchUp(): StoreState {
+    const copy = (this.#copy ??= this.#source.copyObjects());
+    const changes = Array.from(this.#changed.values(), ({ kind, id }) => ({
+      kind,
+      id,
+      previous: copy.get(kind, id),
+      next: this.#source.get(kind, id),
+    }));
+    this.#changed.clear();
+    changes.forEach(({ kind, previous, next }) => copy.releaseClaims(kind, previous, next));
+    for (const { kind, id, previous, next } of changes) {
+      copy.acquireClaims(kind, previous, next);
+      copy.replace(kind, id, next);
+    }
+    copy.logIndex = this.#source.logIndex;
+    return copy;
   }
 }

@@ -5,6 +5,7 @@ import { STACK_LABEL, type Service, type Task } from '@skep/model';
 
 import { encodeEntry } from './entry.ts';
 import { toEntry } from './plan.ts';
+import { detachedView } from './read-view.ts';
 import { Store } from './store.ts';
 import { aService, aTask } from './testing/objects.ts';
 import type { ReadTx, WriteTx } from './tx.ts';
@@ -115,8 +116,7 @@ function run(steps: readonly Step[], stores: readonly Store[], hook: (index: num
 }
 
 /** Recomputes the indexes and claims from the objects and compares them. */
-function assertIndexesMatch(store: Store): void {
-  const view = store.view();
+function assertIndexesMatch(view: ReadTx): void {
   assertServiceIndexesMatch(view);
   const tasks = view.list('task');
   const idsWhere = (test: (task: Task) => boolean): string[] =>
@@ -152,7 +152,7 @@ test('two stores that apply the same entries are equal, and indexes match the ob
   fc.assert(
     fc.property(fc.array(Step, { maxLength: 80 }), (steps) => {
       const stores = [new Store(), new Store()];
-      run(steps, stores, () => assertIndexesMatch(stores[0]!));
+      run(steps, stores, () => assertIndexesMatch(stores[0]!.view()));
       expect(stores[0]!.digest()).toBe(stores[1]!.digest());
       expect(stores[0]!.snapshot()).toEqual(stores[1]!.snapshot());
     }),
@@ -172,12 +172,32 @@ test('a store restored at any point stays identical to one that was not', () => 
           steady.digest();
         }
       });
-      assertIndexesMatch(restored);
+      assertIndexesMatch(restored.view());
       expect(restored.digest()).toBe(steady.digest());
       expect(restored.snapshot()).toEqual(steady.snapshot());
       expect(restored.logIndex).toBe(steady.logIndex);
     }),
     { numRuns: 150 },
+  );
+});
+
+test('a detached view keeps the state of its creation, and the next one catches up', () => {
+  const contentOf = (tx: ReadTx) => [tx.logIndex, new Set(tx.list('task')), new Set(tx.list('service'))];
+  fc.assert(
+    fc.property(fc.array(Step, { maxLength: 80 }), fc.integer({ min: 1, max: 9 }), (steps, interval) => {
+      const store = new Store();
+      let detached = detachedView(store.view());
+      let expected = contentOf(store.view());
+      run(steps, [store], (logIndex) => {
+        if (logIndex % interval === 0) {
+          detached = detachedView(store.view());
+          expected = contentOf(store.view());
+        }
+        expect(contentOf(detached)).toEqual(expected);
+        assertIndexesMatch(detached);
+      });
+    }),
+    { numRuns: 60 },
   );
 });
 
