@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { limitGrowthOfLargeHeap, releaseMemoryWhenIdle } from './memory-trimming.ts';
+import { limitLargeProcess, releaseMemoryWhenIdle } from './memory-trimming.ts';
 
 /** A fake process. `tick` runs one check and returns the actions that it triggered. */
 function fakeProcess(): { readonly tick: (busyShare: number) => string; readonly stop: () => void } {
@@ -59,23 +59,23 @@ test('does nothing after it is stopped', () => {
   expect(tick(0.01)).toBe('');
 });
 
-test('limits the growth of a heap once, when it has become large', () => {
-  let tick: (() => void) | undefined;
-  const timers = {
-    after: (_: number, run: () => void) => {
-      tick = run;
-      return () => (tick = undefined);
-    },
-  };
+test('limits the growth of a large heap once, and trims the process for as long as it is large', () => {
+  let tick: () => void = () => undefined;
   let heapMb = 0;
-  const limitedAtMb: number[] = [];
-  limitGrowthOfLargeHeap(
-    timers,
-    () => heapMb * 2 ** 20,
-    () => limitedAtMb.push(heapMb),
-  );
-  for (heapMb of [20, 60, 120, 240]) {
-    tick?.();
+  const actions: string[] = [];
+  limitLargeProcess({
+    timers: {
+      after: (_, run) => {
+        tick = run;
+        return () => undefined;
+      },
+    },
+    heapBytes: () => heapMb * 2 ** 20,
+    limitHeapGrowth: () => actions.push(`limit ${String(heapMb)}`),
+    trim: () => actions.push(`trim ${String(heapMb)}`),
+  });
+  for (heapMb of [20, 120, 240, 60]) {
+    tick();
   }
-  expect(limitedAtMb).toEqual([120]);
+  expect(actions).toEqual(['limit 120', 'trim 120', 'trim 240']);
 });

@@ -10,7 +10,7 @@ const BUSY_SHARE_MIN = 0.05;
 const IDLE_CHECKS_MAX = 60;
 
 const LARGE_HEAP_BYTES = 96 * 1024 * 1024;
-const LARGE_HEAP_GROWTH_PERCENT = 50;
+const LARGE_HEAP_GROWTH_PERCENT = 40;
 
 interface DebugLog {
   debug(fields: object, message: string): void;
@@ -24,6 +24,11 @@ export interface MemoryPorts {
   collect(isEnabled: boolean): void;
   /** Returns free native memory to the operating system. */
   trim(): void;
+}
+
+export interface LargeProcessPorts extends Pick<MemoryPorts, 'timers' | 'trim'> {
+  heapBytes(): number;
+  limitHeapGrowth(): void;
 }
 
 /**
@@ -54,27 +59,33 @@ export function releaseMemoryWhenIdle(ports: MemoryPorts): () => void {
 }
 
 /**
- * Calls `limit` once when the heap has become large. By default, V8 lets a busy heap grow to four times its live size
- * before it collects. A small process keeps the default, because the flag invalidates the code cache of Node's modules.
+ * Keeps a large process small while it is busy. By default, V8 lets a busy heap grow to four times its live size before
+ * it collects, and glibc retains as much again. A small process keeps the defaults, because the V8 flag invalidates the
+ * code cache of Node's modules.
  */
-export function limitGrowthOfLargeHeap(timers: Timers, heapBytes: () => number, limit: () => void): void {
-  const stop = every(timers, CHECK_INTERVAL_MS, () => {
-    if (heapBytes() >= LARGE_HEAP_BYTES) {
-      stop();
-      limit();
+export function limitLargeProcess(ports: LargeProcessPorts): void {
+  let isLimited = false;
+  every(ports.timers, CHECK_INTERVAL_MS, () => {
+    if (ports.heapBytes() >= LARGE_HEAP_BYTES) {
+      if (!isLimited) {
+        isLimited = true;
+        ports.limitHeapGrowth();
+      }
+      ports.trim();
     }
   });
 }
 
-/** Runs {@link releaseMemoryWhenIdle} and {@link limitGrowthOfLargeHeap} for this process, including its threads. */
+/** Runs {@link releaseMemoryWhenIdle} and {@link limitLargeProcess} for this process, including its threads. */
 export async function startMemoryTrimming(timers: Timers, logger: DebugLog): Promise<void> {
   let last = performance.eventLoopUtilization();
   const trim = await loadTrim(logger);
-  limitGrowthOfLargeHeap(
+  limitLargeProcess({
     timers,
-    () => getHeapStatistics().used_heap_size,
-    () => setFlagsFromString(`--heap-growing-percent=${String(LARGE_HEAP_GROWTH_PERCENT)}`),
-  );
+    trim,
+    heapBytes: () => getHeapStatistics().used_heap_size,
+    limitHeapGrowth: () => setFlagsFromString(`--heap-growing-percent=${String(LARGE_HEAP_GROWTH_PERCENT)}`),
+  });
   releaseMemoryWhenIdle({
     timers,
     busyShare: () => {

@@ -36,7 +36,7 @@ export class AssignmentPublisher {
     this.#scheduler = new FlushScheduler({
       ...ports,
       flush: (sessions) => this.#flush(sessions),
-      drained: () => this.#shared.clear(),
+      roundEnded: () => this.#shared.clear(),
     });
   }
 

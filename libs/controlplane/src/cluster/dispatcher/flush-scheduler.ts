@@ -14,8 +14,8 @@ interface Ports<S> {
   readonly timers: Timers;
   /** Flushes sessions in order. The iteration ends when the time slice is over. */
   readonly flush: (sessions: Iterable<S>) => void;
-  /** Called when no urgent session is left. */
-  readonly drained: () => void;
+  /** Called when the sessions that were urgent at the start of a round are flushed. Under load, others are urgent by then. */
+  readonly roundEnded: () => void;
 }
 
 /**
@@ -29,6 +29,7 @@ export class FlushScheduler<S> {
   readonly #deferred = new Set<S>();
   #cancelFlush: (() => void) | undefined;
   #cancelRelease: (() => void) | undefined;
+  #leftInRound = 0;
   #lastFlushMs = 0;
   #releaseAtMs = 0;
   /** When the token bucket is full again. */
@@ -83,12 +84,16 @@ export class FlushScheduler<S> {
       if (this.#releaseAtMs <= this.#lastFlushMs) {
         this.#release();
       }
+      this.#leftInRound ||= this.#urgent.size;
       this.#ports.flush(this.#takeUntil(this.#lastFlushMs + FLUSH_SLICE_MS));
+      if (this.#leftInRound <= 0 || this.#urgent.size === 0) {
+        this.#leftInRound = 0;
+        this.#ports.roundEnded();
+      }
       if (this.#urgent.size > 0) {
         this.#flushAfter(0);
       } else {
         this.#cancelFlush = undefined;
-        this.#ports.drained();
       }
     });
   }
@@ -96,6 +101,7 @@ export class FlushScheduler<S> {
   *#takeUntil(deadlineMs: number): Generator<S, void> {
     for (const session of this.#urgent) {
       this.remove(session);
+      this.#leftInRound -= 1;
       yield session;
       if (this.#ports.clock.monotonicMs() >= deadlineMs) {
         return;

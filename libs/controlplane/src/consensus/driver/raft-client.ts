@@ -252,7 +252,9 @@ class RaftClient implements RaftHandle {
   #createSnapshot(): void {
     const logIndex = this.#applied;
     const respond = (data: Uint8Array | undefined): void => {
-      this.#post({ op: 'snapshot', logIndex, data });
+      // A copy would double the peak memory. Small buffers share their memory with others.
+      const isOwned = data !== undefined && data.byteLength === data.buffer.byteLength;
+      this.#post({ op: 'snapshot', logIndex, data }, isOwned ? [data.buffer as ArrayBuffer] : []);
     };
     if (this.#onSnapshotNeeded === undefined) {
       respond(undefined);

@@ -151,7 +151,7 @@ export interface RaftHandle {
   transferLeadership(nodeId?: string): Promise<void>;
   /**
    * Sets the snapshot callback. It is called between batches with the last index passed to {@link applied}, and must
-   * capture the state at that index synchronously.
+   * capture the state at that index synchronously. Its result moves to the Raft thread, and is unusable afterwards.
    */
   snapshotNeeded(callback: (logIndex: number) => Promise<Uint8Array>): void;
   /** Called after a fatal error in the thread (disk error, corrupt peer, bug). The process should exit. */

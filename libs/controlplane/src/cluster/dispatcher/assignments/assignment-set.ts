@@ -43,6 +43,13 @@ const PUT_ORDER = [
   'task',
 ] as const;
 
+/** Returns V8's shared copy of a string, which it makes for each property name. Many nodes hold the same IDs and fingerprints. */
+function intern(text: string): string {
+  const holder = Object.create(null) as Record<string, null>;
+  holder[text] = null;
+  return Object.keys(holder)[0] ?? text;
+}
+
 /**
  * Tracks the assignments that are specific to one node, and computes their difference from the desired set. The others
  * are in its `AssignmentFeed`. It does no I/O. `complete` starts from scratch. `incremental` examines only the changed
@@ -257,7 +264,7 @@ export class AssignmentSet {
             removed.push({ op: 'remove', kind, id });
           }
         } else if (desired.fingerprint !== sent.get(id)) {
-          sent.set(desired.change.id, desired.fingerprint);
+          sent.set(intern(desired.change.id), intern(desired.fingerprint));
           puts.push(desired.change);
         }
       }

@@ -47,8 +47,8 @@ interface CacheEntry {
 }
 
 /**
- * Caches the endpoints that many nodes receive, so that each is built and encoded once. Clear it after all sessions are
- * flushed.
+ * Caches the endpoints that many nodes receive, so that each is built and encoded once. Clear it after each round of
+ * flushes.
  */
 export class ChangeCache {
   /** By object ID. An entry is valid while its sources are the same objects. */
