@@ -20,6 +20,8 @@ import { LeaderSearch, type LeaderConnection, type LeaderSearchOptions } from '.
 
 /** Timeout from the hello to the welcome, which requires a Raft commit. A leader without quorum never sends it. */
 const WELCOME_TIMEOUT_MS = 8_000;
+/** The interval until the welcome sets it. */
+const FIRST_HEARTBEAT_MS = 500;
 const RETRY = { baseMs: 20, maxMs: 1_000 };
 /** Backoff for a host that the leader rejects as a clone. */
 const CLONE_RETRY_MIN_MS = 1_000;
@@ -236,6 +238,8 @@ export class SessionClient {
       const hello = await this.#ports.hello();
       if (this.#isRunning) {
         socket.send(encodeFrame(hello));
+        // The leader expects heartbeats from the welcome on, which a blocked process would read too late.
+        socket.keepAlive?.(FIRST_HEARTBEAT_MS);
         return;
       }
     } catch (error) {

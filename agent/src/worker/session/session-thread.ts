@@ -60,7 +60,8 @@ function relay({ addr, tls, endpoint, port, unsentBytes }: DialRequest): void {
       socket.send(command.data, () => Atomics.sub(unsentBytes, 0, length));
     } else if (command.op === 'keepAlive') {
       const periodMs = Math.round(command.intervalMs * BLOCKED_AFTER_INTERVALS);
-      heartbeats ??= setInterval(() => {
+      clearInterval(heartbeats);
+      heartbeats = setInterval(() => {
         stallMs += periodMs;
         if (stallMs <= command.stallMsMax) {
           socket.send(command.data);
