@@ -26,6 +26,7 @@ const COLUMNS: Readonly<Record<Exclude<keyof ScenarioResult, 'scenario' | 'hasLo
   seconds: 'time s',
   falseDown: 'false down',
   blockCpuMs: 'block ms',
+  blockOutsideGcMs: '(no GC) ms',
   blockWallMs: '(wall) ms',
   leaderCpuSeconds: 'leader s',
   mainThreadSeconds: '(main) s',

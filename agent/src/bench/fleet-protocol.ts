@@ -59,6 +59,8 @@ export interface ManagerSample {
   /** The longest time without a timer since the last sample, as CPU time of the main thread and as wall time. */
   readonly blockCpuMs: number;
   readonly blockWallMs: number;
+  /** Like `blockCpuMs`, without the blocks during a full garbage collection. */
+  readonly blockOutsideGcMs: number;
   readonly mainCpuMs: number;
   readonly cpuMs: number;
   /** The peak resident memory since the last sample. */

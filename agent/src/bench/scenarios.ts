@@ -21,6 +21,7 @@ export interface ScenarioResult {
   /** The running nodes whose heartbeat timed out. Without peers that reach them, they are marked as down. */
   readonly falseDown: number;
   readonly blockCpuMs: number;
+  readonly blockOutsideGcMs: number;
   readonly blockWallMs: number;
   readonly leaderCpuSeconds: number;
   readonly mainThreadSeconds: number;
@@ -140,6 +141,7 @@ export class Scenarios {
       seconds: (after.changedAtMs - startMs) / 1000,
       falseDown: falseTimeouts.size,
       blockCpuMs: leader.blockCpuMs,
+      blockOutsideGcMs: leader.blockOutsideGcMs,
       blockWallMs: leader.blockWallMs,
       leaderCpuSeconds: (leader.cpuMs - former.cpuMs) / 1000,
       mainThreadSeconds: (leader.mainCpuMs - former.mainCpuMs) / 1000,
