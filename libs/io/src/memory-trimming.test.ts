@@ -3,9 +3,13 @@ import { expect, test } from 'vitest';
 import { limitLargeProcess, releaseMemoryWhenIdle } from './memory-trimming.ts';
 
 /** A fake process. `tick` runs one check and returns the actions that it triggered. */
-function fakeProcess(): { readonly tick: (busyShare: number) => string; readonly stop: () => void } {
+function fakeProcess(): {
+  readonly tick: (busyShare: number, growthMb?: number) => string;
+  readonly stop: () => void;
+} {
   let actions = '';
   let share = 0;
+  let bytes = 0;
   let tick: () => void = () => undefined;
   const stop = releaseMemoryWhenIdle({
     timers: {
@@ -15,6 +19,7 @@ function fakeProcess(): { readonly tick: (busyShare: number) => string; readonly
       },
     },
     busyShare: () => share,
+    residentBytes: () => bytes,
     collect: (isEnabled) => {
       actions += isEnabled ? 'collect ' : 'enough ';
     },
@@ -23,7 +28,8 @@ function fakeProcess(): { readonly tick: (busyShare: number) => string; readonly
     },
   });
   return {
-    tick: (busyShare) => {
+    tick: (busyShare, growthMb = 0) => {
+      bytes += growthMb * 2 ** 20;
       actions = '';
       share = busyShare;
       tick();
@@ -33,13 +39,20 @@ function fakeProcess(): { readonly tick: (busyShare: number) => string; readonly
   };
 }
 
-const runTicks = (tick: (share: number) => string, shares: readonly number[]): string[] => shares.map(tick);
+const runTicks = (tick: (share: number) => string, shares: readonly number[]): string[] =>
+  shares.map((share) => tick(share));
 
 test('releases memory once after a burst has ended', () => {
   const { tick } = fakeProcess();
   // Process start-up counts as a burst.
   expect(runTicks(tick, [0.6, 0.01, 0.01, 0.01])).toEqual(['', 'collect', 'enough trim', '']);
   expect(runTicks(tick, [0.3, 0.4, 0.04, 0.01, 0.01])).toEqual(['', '', 'collect', 'enough trim', '']);
+});
+
+test('releases memory after a burst that was too short to make the process busy', () => {
+  const { tick } = fakeProcess();
+  runTicks(tick, [0.01, 0.01]);
+  expect([tick(0.01, 1), tick(0.04, 15), tick(0.01), tick(0.01)]).toEqual(['', 'collect', 'enough trim', '']);
 });
 
 test('stops collecting when new work starts, and collects again after it', () => {

@@ -6,6 +6,8 @@ import { errorMessage, every, type Timers } from '@skep/kernel';
 const CHECK_INTERVAL_MS = 10_000;
 /** Event loop utilization since the previous check. An idle manager of 1,000 agents is at 3 %. */
 const BUSY_SHARE_MIN = 0.05;
+/** A fast host starts 20 containers without reaching that utilization, but its memory grows. */
+const BURST_BYTES_MIN = 6 * 1024 * 1024;
 /** Ten minutes: garbage accumulates slowly in an idle process. */
 const IDLE_CHECKS_MAX = 60;
 
@@ -20,6 +22,7 @@ export interface MemoryPorts {
   readonly timers: Timers;
   /** Returns the event loop utilization since the previous call. */
   busyShare(): number;
+  residentBytes(): number;
   /** Sets whether V8 collects garbage without allocation pressure. */
   collect(isEnabled: boolean): void;
   /** Returns free native memory to the operating system. */
@@ -39,10 +42,13 @@ export function releaseMemoryWhenIdle(ports: MemoryPorts): () => void {
   let hasWorked = true;
   let isCollecting = false;
   let idleChecks = 0;
+  let lastBytes = ports.residentBytes();
   return every(ports.timers, CHECK_INTERVAL_MS, () => {
     const isBusy = ports.busyShare() >= BUSY_SHARE_MIN;
     idleChecks += 1;
-    hasWorked ||= isBusy || idleChecks >= IDLE_CHECKS_MAX;
+    const bytes = ports.residentBytes();
+    hasWorked ||= isBusy || bytes - lastBytes >= BURST_BYTES_MIN || idleChecks >= IDLE_CHECKS_MAX;
+    lastBytes = bytes;
     if (isCollecting) {
       isCollecting = false;
       ports.collect(false);
@@ -94,6 +100,7 @@ export async function startMemoryTrimming(timers: Timers, logger: DebugLog): Pro
       last = current;
       return utilization;
     },
+    residentBytes: () => process.memoryUsage.rss(),
     collect: (isEnabled) => {
       // This collects incrementally. On a saturated host, `gc()` pauses for seconds, and the node would miss its heartbeats.
       // V8 rereads the flag each time. Leaving it on would double the CPU time of a busy manager.
