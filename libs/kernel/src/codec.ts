@@ -28,19 +28,30 @@ export function decodeCbor(bytes: Uint8Array): unknown {
   } catch (error) {
     throw new SwarmError('data_loss', `invalid CBOR: ${errorMessage(error)}`, { cause: error });
   }
-  if (depthExceeds(value, DEPTH_MAX)) {
-    throw new SwarmError('data_loss', `CBOR is nested more than ${String(DEPTH_MAX)} levels deep`);
-  }
-  return value;
+  return compact(value, DEPTH_MAX);
 }
 
-function depthExceeds(value: unknown, depthLeft: number): boolean {
+/**
+ * Checks the depth, and shrinks the value, which may be stored for long. The decoder's arrays have space for 17 items, and
+ * its short strings are chains of single characters.
+ */
+function compact(value: unknown, depthLeft: number): unknown {
+  if (typeof value === 'string') {
+    // Returns the same text as one flat string.
+    return value.toWellFormed();
+  }
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) {
-    return false;
+    return value;
   }
   if (depthLeft === 0) {
-    return true;
+    throw new SwarmError('data_loss', `CBOR is nested more than ${String(DEPTH_MAX)} levels deep`);
   }
-  const children: unknown[] = Array.isArray(value) ? value : Object.values(value);
-  return children.some((child) => depthExceeds(child, depthLeft - 1));
+  if (Array.isArray(value)) {
+    return value.map((item) => compact(item, depthLeft - 1));
+  }
+  const fields = value as Record<string, unknown>;
+  for (const key of Object.keys(fields)) {
+    fields[key] = compact(fields[key], depthLeft - 1);
+  }
+  return fields;
 }
