@@ -12,7 +12,7 @@ const BURST_BYTES_MIN = 6 * 1024 * 1024;
 const IDLE_CHECKS_MAX = 60;
 
 const LARGE_HEAP_BYTES = 96 * 1024 * 1024;
-const LARGE_HEAP_GROWTH_PERCENT = 40;
+const LARGE_HEAP_GROWTH_PERCENT = 30;
 
 interface DebugLog {
   debug(fields: object, message: string): void;

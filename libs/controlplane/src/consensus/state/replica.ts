@@ -279,16 +279,21 @@ export class Replica {
   }
 }
 
-/** Encodes a snapshot, yielding to the event loop after each part. */
+/** Only address space is reserved for this size. */
+const IMAGE_BYTES_MAX = 2 ** 32;
+
+/** Encodes a snapshot, yielding to the event loop after each part. The result grows in place, so it is never held twice. */
 export async function encodeImage(parts: Iterable<Uint8Array>): Promise<Uint8Array> {
-  const encoded: Uint8Array[] = [];
+  const image = new ArrayBuffer(0, { maxByteLength: IMAGE_BYTES_MAX });
   for (const part of parts) {
-    encoded.push(part);
+    const offset = image.byteLength;
+    image.resize(offset + part.length);
+    new Uint8Array(image).set(part, offset);
     await new Promise<void>((resolve) => {
       setImmediate(resolve);
     });
   }
-  return Buffer.concat(encoded);
+  return Buffer.from(image, 0, image.byteLength);
 }
 
 /** Returns the audit and event records that a context adds to a change. */

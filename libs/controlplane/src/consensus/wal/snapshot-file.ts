@@ -2,6 +2,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { trackStreamedBytes } from '@skep/io/buffer-gc';
 import { Mutex } from '@skep/io/concurrency';
 import { syncDirectory } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
@@ -55,6 +56,7 @@ export class SnapshotStore {
     for (let i = 0; i * CHUNK_BYTES < snapshot.data.length; i += 1) {
       const chunk = snapshot.data.subarray(i * CHUNK_BYTES, (i + 1) * CHUNK_BYTES);
       yield encodeFrame(this.#keys, { file: 'snapshot', sequence: i + 1 }, chunk);
+      trackStreamedBytes(2 * chunk.length);
     }
   }
 
