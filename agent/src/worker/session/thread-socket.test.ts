@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect as connectTcp, createServer, type AddressInfo } from 'node:net';
+import { pipeline } from 'node:stream';
 
 import { afterAll, expect, test } from 'vitest';
 
@@ -49,8 +50,7 @@ test('sends a limited number of heartbeats each time that the main thread falls 
 test('waits longer for the handshake than for the TCP connection', async () => {
   const [host = '', port] = (await managers.open('/session', () => ({}))).split(':');
   const busy = createServer((client) => {
-    client.on('error', () => undefined);
-    setTimeout(() => client.pipe(connectTcp(Number(port), host)).pipe(client), 1_500);
+    setTimeout(() => pipeline(client, connectTcp(Number(port), host), client, () => undefined), 1_500);
   });
   await once(busy.listen(0, host), 'listening');
   const socket = new ThreadSocket(`${host}:${String((busy.address() as AddressInfo).port)}`, managers.tls, {
