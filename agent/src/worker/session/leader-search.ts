@@ -159,7 +159,7 @@ export class LeaderSearch {
     this.#probes.set(addr, probe);
     probe.state = 'connecting';
     probe.dueAtMs = this.#elapsedMs + CONNECTION_AGE_MAX_MS;
-    probe.expiresAtMs = this.#elapsedMs + this.#withJitter(CONNECTION_AGE_MAX_MS);
+    probe.expiresAtMs = this.#elapsedMs + (CONNECTION_AGE_MAX_MS * (1 + this.#ports.random())) / 2;
     try {
       this.#attach(addr, probe, await this.#ports.connect(addr));
     } catch (error) {
@@ -232,12 +232,8 @@ export class LeaderSearch {
     this.#reports.delete(addr);
     probe.state = 'closed';
     probe.connection = undefined;
-    probe.dueAtMs = this.#elapsedMs + this.#withJitter(backoffMs(probe.failures, RETRY));
+    probe.dueAtMs = this.#elapsedMs + backoffMs(probe.failures, RETRY, () => this.#ports.random());
     probe.failures += 1;
-  }
-
-  #withJitter(durationMs: number): number {
-    return durationMs * (0.5 + this.#ports.random() / 2);
   }
 
   #finish(found: LeaderConnection | undefined): void {

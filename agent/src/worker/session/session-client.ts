@@ -147,7 +147,7 @@ export class SessionClient {
         await this.#pause(backoffMs(rejections, { baseMs: CLONE_RETRY_MIN_MS, maxMs: CLONE_RETRY_MAX_MS }));
       }
       failures = wasOpen ? 0 : failures + 1;
-      await this.#pause(backoffMs(failures, RETRY) * (0.5 + this.#ports.random() / 2));
+      await this.#pause(backoffMs(failures, RETRY, () => this.#ports.random()));
     }
   }
 
