@@ -236,11 +236,11 @@ function duplicateIn(routes: readonly Route[]): ParsedRoutes | undefined {
   return undefined;
 }
 
-const NO_ROUTES: readonly Route[] = [];
 /** Whether a route has users or allowed networks. */
 export const hasAccessList = ({ allow, basicAuth, maintenanceAllow }: Route): boolean =>
   allow.length > 0 || (basicAuth ?? maintenanceAllow) !== undefined;
 
+const NO_ROUTES: readonly Route[] = [];
 const parsedSpecs = new WeakMap<RouteSource, readonly Route[]>();
 
 /** Returns the routes of a stored spec. Invalid labels, which earlier versions accepted, give no routes. */

@@ -1,3 +1,4 @@
+import { memoizeByObject } from '@skep/kernel';
 import {
   needsExclusiveWriter,
   volumeClaimsOf,
@@ -36,17 +37,10 @@ export function claimsOf(service: Service, task: SlotSpec, node?: NodeIdentity):
   });
 }
 
-const firstSlotClaims = new WeakMap<Service, readonly VolumeClaim[]>();
-
 /** The volumes of the first slot of a service. Only names with templates differ in other slots. */
-export function serviceClaims(service: Service): readonly VolumeClaim[] {
-  let claims = firstSlotClaims.get(service);
-  if (claims === undefined) {
-    claims = claimsOf(service, { spec: service.spec.task, slot: isGlobal(service) ? 0 : 1 });
-    firstSlotClaims.set(service, claims);
-  }
-  return claims;
-}
+export const serviceClaims: (service: Service) => readonly VolumeClaim[] = memoizeByObject((service) =>
+  claimsOf(service, { spec: service.spec.task, slot: isGlobal(service) ? 0 : 1 }),
+);
 
 /** How many tasks of a service run at the same time; for a global service, on one node. */
 export function concurrentTasks({ spec }: Service): number {
