@@ -21,7 +21,7 @@ type Figure = readonly [name: string, value: number];
 const HEAP_PROBE = fileURLToPath(new URL('heap-probe.ts', import.meta.url));
 const MB = 1e6;
 
-/** Entries that the kernel learns also expire by themselves, so only those that Skep has added count. */
+/** Entries that the kernel learns expire automatically, so only those that Skep has added count. */
 const NETWORK_COUNTS = {
   links: 'ip -o link',
   addresses: 'ip -o address',

@@ -78,7 +78,7 @@ export function excesses(before: Census, after: Census, rounds: number): string[
   });
 }
 
-/** Formats one census, or a later one beside it with the limits. Figures that stay near 0 are left out. */
+/** Formats one census, or a later one beside it with the limits. Figures that stay near 0 are omitted. */
 export function formatCensuses(
   before: Census,
   later?: { readonly after: Census; readonly rounds: number },

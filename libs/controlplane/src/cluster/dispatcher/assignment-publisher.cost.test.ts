@@ -111,7 +111,7 @@ test.each<[string, number, (fleet: Fleet) => void, unknown]>([
   fleet.start(20);
   change(fleet);
   fleet.pass(10);
-  // The changes that were deferred come along.
+  // The message also includes the deferred changes.
   expect(fleet.remoteEndpoint(19)).toMatchObject({ isServing: true });
   expect({ endpoint: fleet.remoteEndpoint(0) }).toMatchObject({ endpoint: expected });
 });
