@@ -29,6 +29,17 @@ test('a watcher receives each later entry exactly once', () => {
   expect(readyCount).toBe(1);
 });
 
+test('releases read entries while the watchers are never all up to date', () => {
+  const store = new Store();
+  const driver = new StoreDriver(store);
+  const watchers = [store.watch(), store.watch()];
+  for (let index = 0; index < 20; index += 1) {
+    create(driver, `s${String(index)}`);
+    expect(watchers[index % 2]!.poll()).toMatchObject({ entries: { length: Math.min(index + 1, 2) } });
+  }
+  expect(store.bufferedEntries).toBe(1);
+});
+
 test('releases entries once every watcher has read them', () => {
   const store = new Store();
   const driver = new StoreDriver(store);

@@ -100,11 +100,12 @@ export class WatchRing {
     return { type: 'entries', entries };
   }
 
-  /** Clears the buffer once all readers have caught up, which is the common case. */
+  /** Releases the entries that all readers have read. Under load, they are never all at the end at the same time. */
   #clearRead(): void {
-    const last = this.#entries.at(-1)?.logIndex ?? 0;
-    if (this.#entries.length > 0 && [...this.#readers].every(({ position }) => position >= last)) {
-      this.#clear();
+    const slowest = Math.min(...Array.from(this.#readers, ({ position }) => position));
+    for (const { events, logIndex } of this.#entries.splice(0, this.#firstAfter(slowest))) {
+      this.#eventCount -= events.length;
+      this.#droppedUpTo = logIndex;
     }
   }
 
