@@ -1,5 +1,5 @@
 import { SwarmError, assertNever, isSwarmError } from '@skep/kernel';
-import type { HistoryEntry, Node, Task } from '@skep/model';
+import type { HistoryEntry, Node, Service, Task } from '@skep/model';
 
 import { endsChain, linkRecord } from './audit-links.ts';
 import {
@@ -215,6 +215,8 @@ function stamp(state: StoreState, { kind, base, next, logIndex, nowMs }: Stamp):
   stored.createdAtMs = base === undefined ? nowMs : next.createdAtMs;
   if (kind === 'task' && (base === undefined || (base as Task).nodeId !== (stored as Task).nodeId)) {
     state.internTask(stored as Task);
+  } else if (kind === 'service') {
+    state.internService(stored as Service);
   }
   return deepFreeze(stored);
 }

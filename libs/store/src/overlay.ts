@@ -10,13 +10,12 @@ import {
 import { claimConflict } from './claim-conflict.ts';
 import type { RetimeAction } from './entry.ts';
 import { deepFreeze } from './freeze.ts';
-import { claimsOf, hasSameClaims, networkOfClaim, type IndexOf, type IndexedKind } from './index-keys.ts';
-import { Indexes } from './indexes.ts';
-import { KINDS, KIND_TITLES, nameOf, type Kind, type ObjectOf } from './objects.ts';
+import { claimsOf, hasSameClaims, networkOfClaim } from './index-keys.ts';
+import { LayeredView } from './layered-view.ts';
+import { KIND_TITLES, nameOf, type Kind, type ObjectOf } from './objects.ts';
 import { projectOf, withProject } from './ownership.ts';
-import { ReadQueries } from './read-view.ts';
 import type { AnyObject, StoreState } from './state.ts';
-import type { NewObject, Owner, PatchFields, PatchOptions, Scalar, WriteTx } from './tx.ts';
+import type { NewObject, PatchFields, PatchOptions, Scalar, WriteTx } from './tx.ts';
 
 /** An overlay's pending change to one object. */
 export interface PendingChange {
@@ -39,27 +38,24 @@ const changeKey = (kind: Kind, id: string): string => `${kind}/${id}`;
  * Copy-on-write transaction over the stored state. Reads see its changes, and the state is not modified. Both planning
  * and applying use one, which makes an entry atomic.
  */
-export class Overlay extends ReadQueries implements WriteTx {
+export class Overlay extends LayeredView<PendingChange> implements WriteTx {
   readonly nowMs: number;
   readonly records: HistoryRecord[] = [];
   readonly retimes: RetimeAction[] = [];
   readonly scratch = new Map<symbol, unknown>();
   trimUpTo: number | undefined;
-  #state: StoreState;
   readonly #changes = new Map<string, PendingChange>();
-  readonly #changesByKind = new Map<Kind, Map<string, PendingChange>>(KINDS.map((kind) => [kind, new Map()]));
-  readonly #indexes = new Indexes();
-  readonly #claims = new Map<string, Owner | undefined>();
   readonly #addressCounts = new Map<string, number>();
+  /** The nodes whose tasks differ from the stored ones. */
+  readonly #changedNodeIds = new Set<string>();
 
   constructor(state: StoreState, nowMs: number) {
-    super();
-    this.#state = state;
+    super(state);
     this.nowMs = nowMs;
   }
 
   get logIndex(): number {
-    return this.#state.logIndex;
+    return this.state.logIndex;
   }
 
   /** Returns the pending changes, in the order in which the objects were first changed. */
@@ -67,37 +63,22 @@ export class Overlay extends ReadQueries implements WriteTx {
     return this.#changes.values();
   }
 
-  get<K extends Kind>(kind: K, id: string): ObjectOf[K] | undefined {
-    const change = this.#changesByKind.get(kind)?.get(id);
-    return change === undefined ? this.#state.tables[kind].get(id) : (change.next as ObjectOf[K] | undefined);
-  }
-
-  list<K extends Kind>(kind: K): ObjectOf[K][] {
-    const changed = this.#changesByKind.get(kind);
-    const objects: ObjectOf[K][] = [];
-    for (const object of this.#state.tables[kind].values()) {
-      if (changed?.has(object.id) !== true) {
-        objects.push(object);
-      }
-    }
-    for (const { next } of changed?.values() ?? []) {
-      if (next !== undefined) {
-        objects.push(next as ObjectOf[K]);
-      }
-    }
-    return objects;
-  }
-
   count(kind: Kind): number {
-    let count = this.#state.tables[kind].size;
-    for (const { base, next } of this.#changesByKind.get(kind)?.values() ?? []) {
+    let count = this.state.tables[kind].size;
+    for (const { base, next } of this.overridesOf(kind)?.values() ?? []) {
       count += (next === undefined ? 0 : 1) - (base === undefined ? 0 : 1);
     }
     return count;
   }
 
   countAddresses(networkId: string): number {
-    return (this.#state.addressCounts.get(networkId) ?? 0) + (this.#addressCounts.get(networkId) ?? 0);
+    return (this.state.addressCounts.get(networkId) ?? 0) + (this.#addressCounts.get(networkId) ?? 0);
+  }
+
+  summarizeNode<T>(nodeId: string, summarize: (tasks: readonly Task[]) => T): T {
+    return this.#changedNodeIds.has(nodeId)
+      ? summarize(this.tasksByNode(nodeId))
+      : this.state.summarizeNode(nodeId, summarize, () => this.tasksByNode(nodeId));
   }
 
   create<K extends Kind>(kind: K, object: NewObject<ObjectOf[K]>): ObjectOf[K] {
@@ -195,7 +176,7 @@ export class Overlay extends ReadQueries implements WriteTx {
   }
 
   detach(): void {
-    this.#state = this.#state.copyObjects();
+    this.state = this.state.copyObjects();
   }
 
   /** Stores an object as is. It must already be frozen. */
@@ -206,33 +187,6 @@ export class Overlay extends ReadQueries implements WriteTx {
     this.#moveIndexes(kind, current, next);
     change.next = next;
     return change;
-  }
-
-  protected scan<K extends IndexedKind>(
-    kind: K,
-    index: IndexOf<K>,
-    key: string,
-    visit: (object: ObjectOf[K]) => boolean,
-  ): boolean {
-    const table = this.#state.tables[kind];
-    const changed = this.#changesByKind.get(kind);
-    for (const id of this.#state.indexes.get(kind, index, key)) {
-      const object = changed?.has(id) === true ? undefined : table.get(id);
-      if (object !== undefined && visit(object)) {
-        return true;
-      }
-    }
-    for (const id of this.#indexes.get(kind, index, key)) {
-      const object = changed?.get(id)?.next;
-      if (object !== undefined && visit(object as ObjectOf[K])) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  protected ownerOf(claim: string): Owner | undefined {
-    return this.#claims.has(claim) ? this.#claims.get(claim) : this.#state.claims.get(claim);
   }
 
   #existing<K extends Kind>(kind: K, id: string): ObjectOf[K] {
@@ -247,11 +201,10 @@ export class Overlay extends ReadQueries implements WriteTx {
     const key = changeKey(kind, id);
     let change = this.#changes.get(key);
     if (change === undefined) {
-      const base = this.#state.get(kind, id);
+      const base = this.state.get(kind, id);
       change = { kind, id, base, next: base };
       this.#changes.set(key, change);
-      this.#changesByKind.get(kind)?.set(id, change);
-      this.#indexes.move(kind, undefined, base);
+      this.addOverride(kind, id, change);
     }
     return change;
   }
@@ -276,16 +229,20 @@ export class Overlay extends ReadQueries implements WriteTx {
   }
 
   #moveIndexes(kind: Kind, current: AnyObject | undefined, next: AnyObject | undefined): void {
-    this.#indexes.move(kind, current, next);
+    this.indexes.move(kind, current, next);
+    if (kind === 'task') {
+      this.#changedNodeIds.add((current as Task | undefined)?.nodeId ?? '');
+      this.#changedNodeIds.add((next as Task | undefined)?.nodeId ?? '');
+    }
     if (current !== undefined && next !== undefined && hasSameClaims(kind, current, next)) {
       return;
     }
     for (const claim of current === undefined ? [] : claimsOf(kind, current)) {
-      this.#claims.set(claim, undefined);
+      this.claims.set(claim, undefined);
       this.#countAddress(claim, -1);
     }
     for (const claim of next === undefined ? [] : claimsOf(kind, next)) {
-      this.#claims.set(claim, { kind, id: next?.id ?? '' });
+      this.claims.set(claim, { kind, id: next?.id ?? '' });
       this.#countAddress(claim, 1);
     }
   }

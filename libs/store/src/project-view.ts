@@ -135,6 +135,10 @@ class ProjectView implements ReadTx, Sight {
     return this.#some('task', this.complete.tasksByNode(nodeId));
   }
 
+  summarizeNode<T>(nodeId: string, summarize: (tasks: readonly Task[]) => T): T {
+    return summarize(this.tasksByNode(nodeId));
+  }
+
   tasksBySlot(serviceId: string, slot: number): Task[] {
     return this.#ofOneService(serviceId, this.complete.tasksBySlot(serviceId, slot));
   }

@@ -1,4 +1,3 @@
-import { assert } from '@skep/kernel';
 import type { Cluster, Deployment, Service, Task } from '@skep/model';
 
 import {
@@ -24,6 +23,7 @@ export abstract class ReadQueries implements ReadTx {
   abstract list<K extends Kind>(kind: K): ObjectOf[K][];
   abstract count(kind: Kind): number;
   abstract countAddresses(networkId: string): number;
+  abstract summarizeNode<T>(nodeId: string, summarize: (tasks: readonly Task[]) => T): T;
   /** Visits the objects under a key of an index until `visit` returns true. Returns whether it did. */
   protected abstract scan<K extends IndexedKind>(
     kind: K,
@@ -137,56 +137,47 @@ export abstract class ReadQueries implements ReadTx {
   }
 }
 
-/**
- * Returns a view that stays valid while later entries are applied, until the next call for this store. The first call
- * copies all tables and indexes, and later ones only the changes.
- */
-export function detachedView(tx: ReadTx): ReadTx {
-  assert(tx instanceof StateView, 'only the complete view of a store can be detached');
-  return tx.detached();
-}
-
 /** A read-only view of the applied state. Valid until the next entry is applied. */
 export class StateView extends ReadQueries {
-  readonly #state: StoreState;
+  readonly state: StoreState;
 
   constructor(state: StoreState) {
     super();
-    this.#state = state;
+    this.state = state;
   }
 
   get logIndex(): number {
-    return this.#state.logIndex;
+    return this.state.logIndex;
   }
 
   get<K extends Kind>(kind: K, id: string): ObjectOf[K] | undefined {
-    return this.#state.tables[kind].get(id);
+    return this.state.tables[kind].get(id);
   }
 
   list<K extends Kind>(kind: K): ObjectOf[K][] {
-    return [...this.#state.tables[kind].values()];
+    return [...this.state.tables[kind].values()];
   }
 
   count(kind: Kind): number {
-    return this.#state.tables[kind].size;
+    return this.state.tables[kind].size;
   }
 
   countAddresses(networkId: string): number {
-    return this.#state.addressCounts.get(networkId) ?? 0;
+    return this.state.addressCounts.get(networkId) ?? 0;
   }
 
-  detached(): StateView {
-    return new StateView(this.#state.mirrorObjects());
+  summarizeNode<T>(nodeId: string, summarize: (tasks: readonly Task[]) => T): T {
+    return this.state.summarizeNode(nodeId, summarize, () => this.tasksByNode(nodeId));
   }
 
   override tasksByService(serviceId: string): Task[] {
-    const cached = this.#state.cachedTasks.get(serviceId);
+    const cached = this.state.cachedTasks.get(serviceId);
     if (cached !== undefined) {
       return cached.slice();
     }
     const tasks = super.tasksByService(serviceId);
     if (tasks.length > 0) {
-      this.#state.cachedTasks.set(serviceId, tasks.slice());
+      this.state.cachedTasks.set(serviceId, tasks.slice());
     }
     return tasks;
   }
@@ -197,8 +188,8 @@ export class StateView extends ReadQueries {
     key: string,
     visit: (object: ObjectOf[K]) => boolean,
   ): boolean {
-    const table = this.#state.tables[kind];
-    for (const id of this.#state.indexes.get(kind, index, key)) {
+    const table = this.state.tables[kind];
+    for (const id of this.state.indexes.get(kind, index, key)) {
       const object = table.get(id);
       if (object !== undefined && visit(object)) {
         return true;
@@ -208,6 +199,6 @@ export class StateView extends ReadQueries {
   }
 
   protected ownerOf(claim: string): Owner | undefined {
-    return this.#state.claims.get(claim);
+    return this.state.claims.get(claim);
   }
 }

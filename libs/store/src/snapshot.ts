@@ -1,5 +1,5 @@
 import { SwarmError, decodeCbor, encodeCbor, sha256Hex, type Steps } from '@skep/kernel';
-import type { AuditHead, HistoryEntry, Task } from '@skep/model';
+import type { AuditHead, HistoryEntry, Service, Task } from '@skep/model';
 
 import { deepFreeze } from './freeze.ts';
 import type { HistoryLog } from './history-log.ts';
@@ -174,6 +174,8 @@ function restoreTable(state: StoreState, kind: unknown, objects: unknown[], spec
       state.internTask(task);
       // Later tasks with this spec then share the service's object without a deep comparison.
       specs[index] = task.spec;
+    } else if (kind === 'service') {
+      state.internService(object as Service);
     }
     deepFreeze(object);
     state.acquireClaims(kind, undefined, object);

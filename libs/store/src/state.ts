@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
-import type { AuditHead, Task } from '@skep/model';
+import type { AuditHead, Service, ServiceSpec, Task } from '@skep/model';
 
 import { HistoryLog } from './history-log.ts';
 import { claimsOf, hasSameClaims, networkOfClaim } from './index-keys.ts';
@@ -22,6 +22,17 @@ export interface RecentEntry {
   readonly isOk: boolean;
 }
 
+/** Saves what an entry is about to replace. */
+export interface StateObserver {
+  beforeObjectChange(kind: Kind, id: string): void;
+  beforeClaimChange(claim: string): void;
+}
+
+interface NodeSummary {
+  readonly summarize: unknown;
+  readonly value: unknown;
+}
+
 /** The size of the deduplication window. */
 export const RECENT_ENTRIES_MAX = 4096;
 
@@ -37,7 +48,8 @@ export class StoreState {
   readonly history = new HistoryLog();
   auditHead: AuditHead | undefined;
   readonly recent = new Map<string, RecentEntry>();
-  #mirror: StateMirror | undefined;
+  readonly observers = new Set<StateObserver>();
+  readonly #nodeSummaries = new Map<string, NodeSummary>();
 
   get(kind: Kind, id: string): AnyObject | undefined {
     return this.tables[kind].get(id);
@@ -56,27 +68,36 @@ export class StoreState {
     return copy;
   }
 
-  /** Like {@link copyObjects}, but reuses the copy of the previous call, which becomes invalid. */
-  mirrorObjects(): StoreState {
-    this.#mirror ??= new StateMirror(this);
-    return this.#mirror.catchUp();
-  }
-
   /** Inserts or replaces an object, or deletes it if `next` is undefined. */
   replace(kind: Kind, id: string, next: AnyObject | undefined): void {
     const table = this.tables[kind] as Map<string, AnyObject>;
     const previous = table.get(id);
     if (kind === 'task') {
-      this.cachedTasks.delete((previous as Task | undefined)?.serviceId ?? '');
-      this.cachedTasks.delete((next as Task | undefined)?.serviceId ?? '');
+      this.#invalidate(previous as Task | undefined);
+      this.#invalidate(next as Task | undefined);
     }
     this.indexes.move(kind, previous, next);
-    this.#mirror?.changed(kind, id);
+    this.observers.forEach((observer) => observer.beforeObjectChange(kind, id));
     if (next === undefined) {
       table.delete(id);
     } else {
       table.set(id, next);
     }
+  }
+
+  /** Returns the cached result of `summarize` for a node, or computes it from the tasks that `read` returns. */
+  summarizeNode<T>(nodeId: string, summarize: (tasks: readonly Task[]) => T, read: () => readonly Task[]): T {
+    const cached = this.#nodeSummaries.get(nodeId);
+    if (cached?.summarize === summarize) {
+      return cached.value as T;
+    }
+    const tasks = read();
+    const value = summarize(tasks);
+    // No change of a task would remove the entry of an empty node.
+    if (tasks.length > 0) {
+      this.#nodeSummaries.set(nodeId, { summarize, value });
+    }
+    return value;
   }
 
   /** Releases the claims of an object's old version. Call it for an entire entry before {@link acquireClaims}. */
@@ -85,7 +106,9 @@ export class StoreState {
       return;
     }
     for (const claim of claimsOf(kind, previous)) {
-      if (this.claims.get(claim)?.id === previous.id && this.claims.delete(claim)) {
+      if (this.claims.get(claim)?.id === previous.id) {
+        this.observers.forEach((observer) => observer.beforeClaimChange(claim));
+        this.claims.delete(claim);
         this.#countAddress(claim, -1);
       }
     }
@@ -95,8 +118,10 @@ export class StoreState {
     if (next === undefined || (previous !== undefined && hasSameClaims(kind, previous, next))) {
       return;
     }
+    const owner = { kind, id: next.id };
     for (const claim of claimsOf(kind, next)) {
-      this.claims.set(claim, { kind, id: next.id });
+      this.observers.forEach((observer) => observer.beforeClaimChange(claim));
+      this.claims.set(claim, owner);
       this.#countAddress(claim, 1);
     }
   }
@@ -126,6 +151,33 @@ export class StoreState {
     }
   }
 
+  /** Makes the earlier specs of a service share the objects that its stored version, and thus its old tasks, hold. */
+  internService(service: Service): void {
+    const stored = this.tables.service.get(service.id);
+    const known = [stored?.spec, stored?.previousSpec, stored?.lastGood?.spec, stored?.priorGood?.spec];
+    const intern = (spec: ServiceSpec): ServiceSpec => {
+      const same = known.find((each) => isDeepEqual(each, spec)) ?? spec;
+      known.push(same);
+      return same;
+    };
+    if (service.previousSpec !== undefined && service.previousSpec !== stored?.previousSpec) {
+      service.previousSpec = intern(service.previousSpec);
+    }
+    for (const field of ['lastGood', 'priorGood'] as const) {
+      const revision = service[field];
+      if (revision !== undefined && revision !== stored?.[field]) {
+        service[field] = { ...revision, spec: intern(revision.spec) };
+      }
+    }
+  }
+
+  #invalidate(task: Task | undefined): void {
+    if (task !== undefined) {
+      this.cachedTasks.delete(task.serviceId);
+      this.#nodeSummaries.delete(task.nodeId ?? '');
+    }
+  }
+
   #countAddress(claim: string, step: 1 | -1): void {
     const networkId = networkOfClaim(claim);
     if (networkId === undefined) {
@@ -137,47 +189,5 @@ export class StoreState {
     } else {
       this.addressCounts.set(networkId, count);
     }
-  }
-}
-
-/** A copy of a state's objects that catches up on request, at the cost of the changes since the last request. */
-class StateMirror {
-  readonly #source: StoreState;
-  #copy: StoreState | undefined;
-  readonly #changed = new Map<string, { readonly kind: Kind; readonly id: string }>();
-
-  constructor(source: StoreState) {
-    this.#source = source;
-  }
-
-  changed(kind: Kind, id: string): void {
-    if (this.#copy === undefined) {
-      return;
-    }
-    this.#changed.set(`${kind}/${id}`, { kind, id });
-    // A new copy is cheaper by now. This also frees a mirror that is no longer used.
-    if (this.#changed.size > this.#source.claims.size + this.#source.tables.task.size) {
-      this.#copy = undefined;
-      this.#changed.clear();
-    }
-  }
-
-  /** Returns the copy, which stays unchanged until the next call. */
-  catchUp(): StoreState {
-    const copy = (this.#copy ??= this.#source.copyObjects());
-    const changes = Array.from(this.#changed.values(), ({ kind, id }) => ({
-      kind,
-      id,
-      previous: copy.get(kind, id),
-      next: this.#source.get(kind, id),
-    }));
-    this.#changed.clear();
-    changes.forEach(({ kind, previous, next }) => copy.releaseClaims(kind, previous, next));
-    for (const { kind, id, previous, next } of changes) {
-      copy.acquireClaims(kind, previous, next);
-      copy.replace(kind, id, next);
-    }
-    copy.logIndex = this.#source.logIndex;
-    return copy;
   }
 }

@@ -1,11 +1,13 @@
 import { expect, test, vi } from 'vitest';
 
+import { withDetachedView } from './detached-view.ts';
 import { toEntries } from './plan.ts';
-import { detachedView } from './read-view.ts';
+import type { StateView } from './read-view.ts';
 import { StoreState } from './state.ts';
 import { Store } from './store.ts';
 import { countReads } from './testing/count-reads.ts';
-import { aTask } from './testing/objects.ts';
+import { StoreDriver } from './testing/driver.ts';
+import { aService, aTask } from './testing/objects.ts';
 
 function storeWith(taskCount: number): Store {
   const store = new Store();
@@ -41,14 +43,37 @@ test.each([1000, 2000])('a snapshot of %i tasks is encoded in parts of a constan
   expect(Math.max(...sizes)).toBeLessThan(150_000);
 });
 
-test.each([200, 800])('a second detached view of %i tasks copies only the change', async (taskCount) => {
-  const store = storeWith(taskCount);
-  detachedView(store.view());
-  const planned = store.plan((tx) => tx.remove('task', 't1'), { nowMs: 2 });
-  toEntries(planned, { newId: () => 'last' }).forEach((entry) => store.apply(entry, store.logIndex + 1));
-  using replaced = vi.spyOn(StoreState.prototype, 'replace');
-  const { total } = await countReads(() =>
-    expect(detachedView(store.view()).count('task')).toBe(taskCount - 1),
+test.each([200, 800])(
+  'a detached view of %i tasks copies nothing, and is released at its end',
+  async (taskCount) => {
+    const store = storeWith(taskCount);
+    const planned = store.plan((tx) => tx.remove('task', 't1'), { nowMs: 2 });
+    const { total } = await countReads(() =>
+      withDetachedView(store.view(), (view) => {
+        toEntries(planned, { newId: () => 'last' }).forEach((entry) =>
+          store.apply(entry, store.logIndex + 1),
+        );
+        expect([view.count('task'), view.get('task', 't1')?.id]).toEqual([taskCount, 't1']);
+        return Promise.resolve();
+      }),
+    );
+    expect(total).toBeLessThan(5);
+    expect((store.view() as StateView).state.observers.size).toBe(0);
+  },
+);
+
+test('the earlier specs of a service are stored once, also after a restore', () => {
+  const [store, restored] = [new Store(), new Store()];
+  const driver = new StoreDriver(store);
+  driver.run((tx) => tx.create('service', aService('web')));
+  const { spec } = store.view().get('service', 'web')!;
+  const lastGood = { spec, specVersion: 1 };
+  driver.run((tx) =>
+    tx.patch('service', 'web', { spec: { ...spec, labels: { a: 'b' } }, previousSpec: spec, lastGood }),
   );
-  expect([total, replaced.mock.calls.length]).toEqual([0, 1]);
+  restored.restore(store.snapshot());
+  const [live, copy] = [store, restored].map((each) => each.view().get('service', 'web')!);
+  expect(live!.previousSpec).toBe(spec);
+  expect(live!.lastGood?.spec).toBe(spec);
+  expect(copy!.lastGood?.spec).toBe(copy!.previousSpec);
 });

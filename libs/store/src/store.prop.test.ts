@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 
 import { STACK_LABEL, type Service, type Task } from '@skep/model';
 
+import { withDetachedView } from './detached-view.ts';
 import { encodeEntry } from './entry.ts';
 import { toEntry } from './plan.ts';
-import { detachedView } from './read-view.ts';
 import { Store } from './store.ts';
 import { aService, aTask } from './testing/objects.ts';
 import type { ReadTx, WriteTx } from './tx.ts';
@@ -181,20 +181,29 @@ test('a store restored at any point stays identical to one that was not', () => 
   );
 });
 
-test('a detached view keeps the state of its creation, and the next one catches up', () => {
-  const contentOf = (tx: ReadTx) => [tx.logIndex, new Set(tx.list('task')), new Set(tx.list('service'))];
+test('a detached view keeps the state of its creation', () => {
+  const contentOf = (tx: ReadTx) => [
+    tx.logIndex,
+    tx.count('task'),
+    new Set(tx.list('task')),
+    new Set(tx.list('service')),
+  ];
   fc.assert(
-    fc.property(fc.array(Step, { maxLength: 80 }), fc.integer({ min: 1, max: 9 }), (steps, interval) => {
+    fc.property(fc.array(Step, { maxLength: 80 }), fc.integer({ min: 3, max: 19 }), (steps, interval) => {
       const store = new Store();
-      let detached = detachedView(store.view());
-      let expected = contentOf(store.view());
+      const views: { view: ReadTx; expected: unknown }[] = [];
       run(steps, [store], (logIndex) => {
         if (logIndex % interval === 0) {
-          detached = detachedView(store.view());
-          expected = contentOf(store.view());
+          // The view stays open.
+          void withDetachedView(
+            store.view(),
+            (view) => new Promise(() => void views.push({ view, expected: contentOf(store.view()) })),
+          );
         }
-        expect(contentOf(detached)).toEqual(expected);
-        assertIndexesMatch(detached);
+        for (const { view, expected } of views.slice(-2)) {
+          expect(contentOf(view)).toEqual(expected);
+          assertIndexesMatch(view);
+        }
       });
     }),
     { numRuns: 60 },

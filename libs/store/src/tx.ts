@@ -35,6 +35,8 @@ export interface ReadTx {
   hasTask(serviceId: string, matches?: (task: Task) => boolean): boolean;
   /** Returns the tasks assigned to a node. An empty ID returns the unassigned tasks, including terminated ones. */
   tasksByNode(nodeId: string): Task[];
+  /** Applies a pure function to the tasks of a node. The store caches the result until one of them changes. */
+  summarizeNode<T>(nodeId: string, summarize: (tasks: readonly Task[]) => T): T;
   tasksBySlot(serviceId: string, slot: number): Task[];
   /** Returns the tasks of `swarm run` that were created from a service. */
   oneOffTasksOf(serviceId: string): Task[];

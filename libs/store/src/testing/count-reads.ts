@@ -1,4 +1,4 @@
-import { Overlay } from '../overlay.ts';
+import { LayeredView } from '../layered-view.ts';
 import { ReadQueries, StateView } from '../read-view.ts';
 import { StoreState } from '../state.ts';
 
@@ -13,7 +13,7 @@ type Query = (this: unknown, ...args: unknown[]) => unknown;
 
 /** The methods that all other queries use, and how many of their leading arguments name a table or an index. */
 const QUERIES = [
-  ...[StateView, Overlay].flatMap(({ prototype }) => [
+  ...[StateView, LayeredView].flatMap(({ prototype }) => [
     { prototype, method: 'get', names: 1 },
     { prototype, method: 'list', names: 1 },
     { prototype, method: 'ownerOf', names: 0 },
