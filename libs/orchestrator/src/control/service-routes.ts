@@ -24,7 +24,12 @@ import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertAccessEntries, countAccessEntries } from '../routes/access-entries.ts';
 import { basicAuthUsersOf } from '../routes/basic-auth-users.ts';
 import { TAKEOVER_LABEL, mayTakeFrom, servicesSharing } from '../routes/domain-handover.ts';
-import { listedRouteOwnersOf, routeOwnersOf, type StoredRouteOwner } from '../routes/route-owners.ts';
+import {
+  listedRouteOwnersOf,
+  listedRoutesOf,
+  routeOwnersOf,
+  type StoredRouteOwner,
+} from '../routes/route-owners.ts';
 import { filterDomains } from '../routes/served-routes.ts';
 import { specsHoldingPorts } from '../tasks/good-revision.ts';
 import { invalidField } from './env.ts';
@@ -187,7 +192,7 @@ export function assertDomainsFree(
     throw domainConflict(conflict);
   }
   if (isStackDeploy !== true && !isDeepEqual(routes, current && routesOf(current.spec))) {
-    assertClusterLimits([...listedRouteOwnersOf(tx).filter(({ id }) => id !== ownId), own]);
+    assertClusterLimits([...listedRoutesOf(tx, ownId), ...own.routes]);
   }
 }
 
@@ -222,19 +227,18 @@ export function assertStackDomains(tx: ReadTx, stack: string, leaving: readonly 
     throw domainConflict(conflict, `service ${conflict.owner.service?.spec.name ?? ''}: `);
   }
   if (owners.length > 0) {
-    assertClusterLimits(listedRouteOwnersOf(tx));
+    assertClusterLimits(listedRoutesOf(tx));
   }
 }
 
-function assertClusterLimits(owners: readonly StoredRouteOwner[]): void {
-  const routes = owners.flatMap((owner) => owner.routes);
+function assertClusterLimits(routes: readonly Route[]): void {
   const domainCount = routes.reduce(
     (sum, { domains, redirectFrom }) => sum + domains.length + redirectFrom.length,
     0,
   );
-  const pages = new Set(
-    routes.flatMap(({ errorPage = [], maintenancePage = [] }) => [errorPage, maintenancePage].flat()),
-  );
+  const pages = new Set<string | undefined>();
+  routes.forEach(({ errorPage, maintenancePage }) => pages.add(errorPage).add(maintenancePage));
+  pages.delete(undefined);
   for (const [count, max, what, remedy] of [
     [domainCount, DOMAINS_MAX, 'domains', 'use a wildcard such as *.example.com'],
     [pages.size, PAGES_MAX, 'different error and maintenance pages', 'use one page for several routes'],

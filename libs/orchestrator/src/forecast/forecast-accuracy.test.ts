@@ -97,7 +97,7 @@ test.each(CASES)('%s', (_name, before, after) => {
       existing === undefined
         ? createService(tx, toSpec(after), cluster)
         : updateService(tx, { service: existing.id, spec: toSpec(after) });
-    return forecastTasks(tx, existing, changed, { nodes: NodeSet.fromStore(tx) });
+    return forecastTasks(tx, existing, changed, { nodes: NodeSet.fromTotals(tx) });
   });
   cluster.settle();
   const slotsAfter = cluster.tasksBySlot('web');

@@ -45,7 +45,7 @@ function forecast(store: TestStore, desired: ServiceSpec): Forecast {
       before === undefined
         ? createService(tx, desired, store)
         : updateService(tx, { service: before.id, spec: desired });
-    return forecastTasks(tx, before, after, { nodes: NodeSet.fromStore(tx) });
+    return forecastTasks(tx, before, after, { nodes: NodeSet.fromTotals(tx) });
   });
 }
 

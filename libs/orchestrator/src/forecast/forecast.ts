@@ -68,10 +68,11 @@ function forecastChange(
   after: Service | undefined,
   { nodes, index = new VolumeIndex(tx) }: ForecastContext,
 ): Forecast {
+  const id = (after ?? before)?.id ?? '';
+  nodes.track(tx, id);
   if (after?.spec.mode.type.startsWith('global') === true) {
     return forecastGlobal(tx, before, after, nodes);
   }
-  const id = (after ?? before)?.id ?? '';
   const tasks = onePerSlot(
     tx.tasksByService(id).filter((task) => isActive(task) && isAlive(task)),
     after,

@@ -29,7 +29,7 @@ interface Request {
  */
 export function placeOneOff(tx: WriteTx, request: Request, index = new VolumeIndex(tx)): Placement {
   const { service, task, nodeId } = request;
-  const context = { index, nodes: NodeSet.fromStore(tx), service, nowMs: tx.nowMs, canFailOver: false };
+  const context = { index, nodes: NodeSet.fromTotals(tx), service, nowMs: tx.nowMs, canFailOver: false };
   const claims = claimsOf(service, task);
   const missing = claims.find((claim) => claim.isExternal && !claim.isPerNode && !hasCopy(index, claim.name));
   if (missing !== undefined) {

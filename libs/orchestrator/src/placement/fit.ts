@@ -16,12 +16,10 @@ export interface NodeFit {
   readonly freeMemoryBytes: number;
 }
 
-/**
- * Evaluates every filter on every node, whereas the scheduler stops at a node's first failed filter. Reads all tasks,
- * so use it for diagnostics, not in control loops.
- */
+/** Evaluates every filter on every node, whereas the scheduler stops at a node's first failed filter. */
 export function fitsOf(tx: ReadTx, service: Service, task: FitTask): NodeFit[] {
-  const nodes = NodeSet.fromStore(tx);
+  const nodes = NodeSet.fromTotals(tx);
+  nodes.track(tx, service.id);
   const index = new VolumeIndex(tx);
   const sidecars = tx
     .sidecarsOf(service.spec.name)

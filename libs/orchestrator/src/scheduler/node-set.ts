@@ -22,6 +22,13 @@ interface Reservation {
   readonly isCounted: boolean;
 }
 
+/** What all tasks of a node hold together. */
+interface NodeTotals {
+  readonly taskCount: number;
+  /** The sum of CPU and memory, and one item for each task with host ports or generic resources. */
+  readonly holdings: readonly Pick<Reservation, 'serviceId' | 'usage' | 'generic'>[];
+}
+
 const NO_GENERIC: readonly GenericResource[] = [];
 const NO_USAGE: Usage = { nanoCpus: 0, memoryBytes: 0, hostPorts: [] };
 
@@ -35,10 +42,27 @@ export class NodeSet {
   /** The number of reservations per service. */
   readonly #countByService = new Map<string, number>();
   #systemReserved: Cluster['systemReserved'];
+  /** Set if only the tasks of these services are known individually. */
+  #trackedIds: Set<string> | undefined;
 
   static fromStore(tx: ReadTx): NodeSet {
     const set = NodeSet.withoutTasks(tx);
     tx.list('task').forEach((task) => set.syncTask(task.id, task));
+    return set;
+  }
+
+  /**
+   * Like {@link fromStore}, but reads only the tasks of the nodes that have changed since the last call. Call
+   * {@link track} before you place or release the tasks of an existing service.
+   */
+  static fromTotals(tx: ReadTx): NodeSet {
+    const set = NodeSet.withoutTasks(tx);
+    set.#trackedIds = new Set();
+    for (const info of set.all()) {
+      const { taskCount, holdings } = tx.summarizeNode(info.id, totalsOf);
+      info.taskCount = taskCount;
+      holdings.forEach(({ serviceId, usage, generic }) => info.hold(serviceId, usage, generic));
+    }
     return set;
   }
 
@@ -63,6 +87,29 @@ export class NodeSet {
 
   hasTasksOf(serviceId: string): boolean {
     return this.#countByService.has(serviceId);
+  }
+
+  /** Makes the tasks of a service known individually, unless they are. The totals of their nodes stay the same. */
+  track(tx: ReadTx, serviceId: string): void {
+    if (this.#trackedIds?.has(serviceId) !== false) {
+      return;
+    }
+    this.#trackedIds.add(serviceId);
+    for (const task of tx.tasksByService(serviceId)) {
+      const reservation = reservationOf(task, undefined);
+      const info = this.#nodes.get(task.nodeId ?? '');
+      if (reservation !== undefined && info !== undefined) {
+        info.release(serviceId, reservation.usage, reservation.generic);
+        info.taskCount -= Number(reservation.isCounted);
+      }
+      this.#set(task.id, undefined, reservation);
+    }
+  }
+
+  /** Releases the reservations of all tasks of a service. */
+  unplaceService(tx: ReadTx, serviceId: string): void {
+    this.track(tx, serviceId);
+    tx.tasksByService(serviceId).forEach(({ id }) => this.unplace(id));
   }
 
   /** Applies the cluster's system reservation to all nodes. */
@@ -196,6 +243,23 @@ function reservationOf(task: Task | undefined, before: Reservation | undefined):
     generic: task.assignedGenericResources ?? NO_GENERIC,
     isCounted,
   };
+}
+
+function totalsOf(tasks: readonly Task[]): NodeTotals {
+  const sum = { ...NO_USAGE };
+  const holdings = [{ serviceId: '', usage: sum, generic: NO_GENERIC }];
+  let taskCount = 0;
+  for (const reservation of tasks.flatMap((task) => reservationOf(task, undefined) ?? [])) {
+    const { usage, generic, isCounted } = reservation;
+    taskCount += Number(isCounted);
+    if (usage.hostPorts.length + generic.length > 0) {
+      holdings.push(reservation);
+    } else {
+      sum.nanoCpus += usage.nanoCpus;
+      sum.memoryBytes += usage.memoryBytes;
+    }
+  }
+  return { taskCount, holdings };
 }
 
 function applyReservation(info: NodeInfo | undefined, reservation: Reservation, step: 1 | -1): void {

@@ -53,7 +53,7 @@ const NO_TASKS: Impact = { tasksStarted: 0, tasksRestarted: 0, tasksStopped: 0 }
 const placements = new WeakMap<WriteTx, { readonly nodes: NodeSet; readonly index: VolumeIndex }>();
 
 function placementOf(tx: WriteTx): { readonly nodes: NodeSet; readonly index: VolumeIndex } {
-  const placement = placements.get(tx) ?? { nodes: NodeSet.fromStore(tx), index: new VolumeIndex(tx) };
+  const placement = placements.get(tx) ?? { nodes: NodeSet.fromTotals(tx), index: new VolumeIndex(tx) };
   placements.set(tx, placement);
   return placement;
 }
@@ -62,8 +62,7 @@ function placementOf(tx: WriteTx): { readonly nodes: NodeSet; readonly index: Vo
 export function releaseCapacity(tx: WriteTx, changes: readonly StackChange[]): void {
   changes
     .filter(({ kind, op, isDeferred }) => kind === 'service' && op === 'remove' && isDeferred !== true)
-    .flatMap(({ id }) => tx.tasksByService(id))
-    .forEach(({ id }) => placementOf(tx).nodes.unplace(id));
+    .forEach(({ id }) => placementOf(tx).nodes.unplaceService(tx, id));
 }
 
 function serviceImpact(tx: WriteTx, before: Service | undefined, after: Service | undefined): Impact {

@@ -78,8 +78,8 @@ function evictedForCapacity(
   rollouts: readonly Rollout[],
 ): Service[] {
   const fitsWithout = (services: readonly Service[]): boolean => {
-    const context = { nodes: NodeSet.fromStore(tx), index: new VolumeIndex(tx) };
-    services.flatMap(({ id }) => tx.tasksByService(id)).forEach(({ id }) => context.nodes.unplace(id));
+    const context = { nodes: NodeSet.fromTotals(tx), index: new VolumeIndex(tx) };
+    services.forEach(({ id }) => context.nodes.unplaceService(tx, id));
     return rollouts.every(
       ({ before, after }) => forecastTasks(tx, before, after, context).waiting === undefined,
     );
