@@ -174,3 +174,23 @@ test('a node without a proxy gets nothing about a service that has only a domain
     [...fleet.receivers[1]!.held.keys()].filter((key) => /^(endpoint|service|routes)/.test(key)),
   ).toEqual([]);
 });
+
+test.each(['service', 'node'] as const)(
+  'with projects, a changed %s does not read all nodes',
+  async (kind) => {
+    const costOf = async (nodes: number) => {
+      const fleet = new Fleet({ nodes });
+      fleet.put('project', { id: 'team', name: 'team' });
+      fleet.settle();
+      const { total } = await countReads(() =>
+        fleet.run((tx) =>
+          kind === 'service'
+            ? tx.patch(kind, 's0', { specVersion: 2 })
+            : tx.patch(kind, 'n1', { status: { state: 'down', addr: '192.0.2.1' } }),
+        ),
+      );
+      return total;
+    };
+    expect(await costOf(12)).toBe(await costOf(3));
+  },
+);

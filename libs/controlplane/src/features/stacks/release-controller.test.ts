@@ -9,6 +9,7 @@ import {
   removeService,
 } from '@skep/orchestrator/control/service';
 import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import { countReads } from '@skep/store/testing';
 
 import { neededImages } from '../../cluster/images/needed-images.ts';
 import { StackCluster } from './testing/stack-cluster.ts';
@@ -335,3 +336,14 @@ test.each([
     expect(secrets[0]?.pendingDelete).toBeUndefined();
   },
 );
+
+test('the release of one stack does not examine the others', async () => {
+  const file = (image: string) => ({ source: JSON.stringify({ services: { web: { image } } }) });
+  const cluster = new StackCluster();
+  for (const name of ['shop', 'blog', 'wiki']) {
+    await cluster.request(file('web:1'), name);
+  }
+  const { byQuery } = await countReads(() => cluster.request(file('web:2')));
+  expect(cluster.view.byName('stack', 'shop')?.releases?.good[0]?.revision).toBe(2);
+  expect(byQuery['list stack']).toBeUndefined();
+});

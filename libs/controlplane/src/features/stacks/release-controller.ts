@@ -2,7 +2,7 @@ import type { Deployment, Stack } from '@skep/model';
 import { releasedPayloads, settlePayloads } from '@skep/orchestrator/control/retained-objects';
 import { completeRelease } from '@skep/orchestrator/control/stacks/stack-prune';
 import { failureToRollBack, isCompletionDue } from '@skep/orchestrator/control/stacks/stack-releases';
-import type { Subscription, WatchOptions, Kind } from '@skep/store';
+import type { Kind, ReadTx, StoreEvent, Subscription, WatchOptions } from '@skep/store';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';
 import { leaderContext, type ChangesState } from '../../consensus/state/state-access.ts';
@@ -31,6 +31,8 @@ export class ReleaseController<C extends Requester> implements Controller {
   readonly #ports: ReleasePorts<C>;
   readonly #subscription: Subscription;
   #isDue = true;
+  /** The names of the stacks to examine. Undefined for all. */
+  #stackNames: Set<string> | undefined;
 
   constructor(ports: ReleasePorts<C>, term: Term) {
     this.#ports = ports;
@@ -46,20 +48,28 @@ export class ReleaseController<C extends Requester> implements Controller {
   async reconcile(): Promise<undefined> {
     const ports = this.#ports;
     const polled = this.#subscription.poll(Infinity);
-    this.#isDue ||=
-      polled.type === 'resync' ||
-      polled.entries.some(({ events }) => events.some(({ kind }) => WATCHED.has(kind)));
+    if (polled.type === 'resync') {
+      this.#isDue = true;
+      this.#stackNames = undefined;
+    } else {
+      polled.entries.forEach(({ events }) => events.forEach((event) => this.#onEvent(event)));
+    }
     if (!this.#isDue) {
       return;
     }
-    const { due, failed, hasPayloads } = ports.view((tx) => ({
-      due: tx.list('stack').filter((stack) => isCompletionDue(tx, stack)),
-      failed: tx.list('stack').flatMap((stack) => {
-        const deployment = failureToRollBack(tx, stack);
-        return deployment === undefined ? [] : { stack, deployment };
-      }),
-      hasPayloads: releasedPayloads(tx).length > 0,
-    }));
+    const { due, failed, hasPayloads } = ports.view((tx) => {
+      const stacks = this.#stacksToExamine(tx);
+      return {
+        due: stacks.filter((stack) => isCompletionDue(tx, stack)),
+        failed: stacks.flatMap((stack) => {
+          const deployment = failureToRollBack(tx, stack);
+          return deployment === undefined ? [] : { stack, deployment };
+        }),
+        hasPayloads: releasedPayloads(tx).length > 0,
+      };
+    });
+    // A stack stays until nothing is due for it, because a write may fail or do only a part.
+    this.#stackNames = new Set([...due, ...failed.map(({ stack }) => stack)].map(({ name }) => name));
     const results = await Promise.allSettled([
       ...due.map((stack) => this.#complete(stack)),
       ...failed.map(({ stack, deployment }) => this.#rollBack(stack, deployment)),
@@ -70,6 +80,20 @@ export class ReleaseController<C extends Requester> implements Controller {
       throw rejected.reason;
     }
     this.#isDue = false;
+  }
+
+  #onEvent(event: StoreEvent): void {
+    this.#isDue ||= WATCHED.has(event.kind);
+    if (event.kind === 'stack' || event.kind === 'deployment') {
+      this.#stackNames?.add((event.new ?? event.old)?.name ?? '');
+    }
+  }
+
+  #stacksToExamine(tx: ReadTx): Stack[] {
+    const names = this.#stackNames;
+    return names === undefined
+      ? tx.list('stack')
+      : [...new Set([...names].flatMap((name) => tx.byName('stack', name) ?? []))];
   }
 
   async #complete(stack: Stack): Promise<void> {

@@ -9,6 +9,7 @@ import {
   desiredIsolationObject,
   hasActiveProjects,
   hostPortTaskIds,
+  isIsolationCurrent,
 } from './isolation-assignments.ts';
 import { ROUTING_KINDS, desiredRoutingObject, routingIdsOf } from './proxy-assignments.ts';
 import { EVERYWHERE, RESTRICTED, basicAuthSecretIdsOf, endpointId, ingressPortsOf } from './wire-objects.ts';
@@ -16,6 +17,8 @@ import { EVERYWHERE, RESTRICTED, basicAuthSecretIdsOf, endpointId, ingressPortsO
 /** A feed has all assignments of these kinds. It also has the endpoints of the other nodes on the ingress network. */
 const FEED_KINDS = ['peer', ...ISOLATION_KINDS, ...ROUTING_KINDS] as const;
 type Key = readonly [kind: (typeof FEED_KINDS)[number] | 'endpoint', id: string];
+
+const ISOLATION_KEY: Key = ['isolation', ISOLATION_ID];
 
 /** The objects that one step of the first computation adds. */
 const BUILD_STEP = 100;
@@ -78,25 +81,24 @@ export class AssignmentFeed {
   apply(view: AssignmentView, changed: readonly ChangedObject[]): boolean {
     const { position } = this.log;
     const keys = changed.flatMap((object) => this.#keysOf(view, object));
-    // Many objects lead to the isolation settings, which list all nodes.
     new Map(keys.map((key) => [key.join(':'), key])).forEach((key) => this.#update(view, key));
     return this.log.position !== position;
   }
 
-  #keysOf(view: AssignmentView, { kind, id }: ChangedObject): Key[] {
-    const isolation = ['isolation', ISOLATION_ID] as const;
+  #keysOf(view: AssignmentView, changed: ChangedObject): Key[] {
+    const { kind, id } = changed;
     switch (kind) {
       case 'task':
         return [...this.#endpointKeys([id]), ['hostPorts', id]];
       case 'attachment':
         return this.#endpointKeys([id]);
       case 'node':
-        return [['peer', id], isolation];
+        return [['peer', id], ...this.#isolationKeys(view, changed)];
       case 'service':
         return [
           ['routes', id],
           ['policy', id],
-          isolation,
+          ...this.#isolationKeys(view, changed),
           // A list may have lost its last route.
           ...keysOf('users', [
             ...basicAuthSecretIdsOf(view.tx.get('service', id)),
@@ -111,11 +113,17 @@ export class AssignmentFeed {
       case 'project':
         return this.#followProjects(view);
       case 'cluster':
-        return [['routes', CONSOLE_ROUTE_ID], isolation];
+        return [['routes', CONSOLE_ROUTE_ID], ISOLATION_KEY];
       case 'network':
       case 'config':
         return [];
     }
+  }
+
+  #isolationKeys(view: AssignmentView, changed: ChangedObject): Key[] {
+    const change = this.log.get(...ISOLATION_KEY)?.change;
+    const current = change?.kind === 'isolation' ? change.value : undefined;
+    return isIsolationCurrent(view, current, changed) ? [] : [ISOLATION_KEY];
   }
 
   #endpointKeys(memberIds: Iterable<string>): Key[] {
@@ -130,7 +138,7 @@ export class AssignmentFeed {
     const hadProjects = this.#hasProjects;
     this.#hasProjects = hasActiveProjects(view.tx);
     const taskIds = this.#hasProjects === hadProjects ? [] : hostPortTaskIds(view);
-    return [['isolation', ISOLATION_ID], ...keysOf('hostPorts', taskIds)];
+    return [ISOLATION_KEY, ...keysOf('hostPorts', taskIds)];
   }
 
   /** Returns the endpoints of a service if it gets its first published port or loses its last. */

@@ -14,19 +14,12 @@ import { Keys } from './assignment-keys.ts';
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
 import { withFingerprint, type DesiredObject } from './change-cache.ts';
 import { desiredEndpoint } from './endpoint-assignments.ts';
-import { isHiddenFrom, withoutMesh } from './isolation-assignments.ts';
+import { isHiddenFrom } from './isolation-assignments.ts';
 import { scopeOf, type NodeScope } from './node-scope.ts';
 import { portSettingsOf } from './port-settings.ts';
 import { desiredNodeProxy, runsProxy } from './proxy-assignments.ts';
 import { desiredTask } from './task-assignments.ts';
-import {
-  EVERYWHERE,
-  endpointId,
-  networkIdsOf,
-  splitEndpointId,
-  toWireNetwork,
-  toWireService,
-} from './wire-objects.ts';
+import { EVERYWHERE, endpointId, networkIdsOf, splitEndpointId, toWireNetwork } from './wire-objects.ts';
 import { desiredWireGuardPeer, hasEncryptedNetwork } from './wireguard-assignments.ts';
 
 /** The order of puts: dependencies come before tasks. Removals use the reverse order. */
@@ -316,12 +309,16 @@ export class AssignmentSet {
 
   #desiredService(view: AssignmentView, id: string): DesiredObject | undefined {
     const service = view.tx.get('service', id);
-    const { networkIds } = this.#scope;
-    const ingressId = view.tx.ingressNetwork()?.id;
-    const wire =
-      service && toWireService(service, { networkIds, ingressId, sessionLevel: this.#sessionLevel });
-    const value = wire && isHiddenFrom(view.tx, wire.name, this.#sessionLevel) ? withoutMesh(wire) : wire;
-    return value && withFingerprint({ op: 'put', kind: 'service', id, value });
+    const sessionLevel = this.#sessionLevel;
+    return (
+      service &&
+      view.shared.service(service, {
+        networkIds: this.#scope.networkIds,
+        ingressId: view.tx.ingressNetwork()?.id,
+        sessionLevel,
+        isHidden: isHiddenFrom(view.tx, service.spec.name, sessionLevel),
+      })
+    );
   }
 
   #desiredNetwork(view: AssignmentView, id: string): DesiredObject | undefined {

@@ -6,7 +6,7 @@ import type { AssignmentChange } from '@skep/wire';
 import { taskRoleOf } from '@skep/model/staged-update';
 import { hostnamesOf } from './task-hostnames.ts';
 import { endpointTrafficOf } from './task-traffic.ts';
-import { toWireEndpoint } from './wire-objects.ts';
+import { networkIdsOfService, toWireEndpoint, toWireService, withoutMesh } from './wire-objects.ts';
 
 /** A put with a fingerprint that changes whenever the object must be resent. */
 export interface DesiredObject {
@@ -19,7 +19,7 @@ export function withFingerprint(change: DesiredObject['change']): DesiredObject 
 }
 
 /** The kinds of which each node gets its own change object. */
-const UNSHARED_KINDS: ReadonlySet<string> = new Set(['task', 'secret', 'config', 'network', 'service']);
+const UNSHARED_KINDS: ReadonlySet<string> = new Set(['task', 'secret', 'config', 'network']);
 const encoded = new WeakMap<AssignmentChange, Uint8Array>();
 
 /** Encodes a change, only once if many nodes get it. */
@@ -41,13 +41,20 @@ interface EndpointContext {
   readonly sessionLevel: number;
 }
 
+interface ServiceContext {
+  readonly networkIds: ReadonlySet<string>;
+  readonly ingressId: string | undefined;
+  readonly sessionLevel: number;
+  readonly isHidden: boolean;
+}
+
 interface CacheEntry {
   readonly sources: readonly unknown[];
   readonly desired: DesiredObject | undefined;
 }
 
 /**
- * Caches the endpoints that many nodes receive, so that each is built and encoded once. Clear it after each round of
+ * Caches the endpoints and services that many nodes receive, so that each is built and encoded once. Clear it after each round of
  * flushes.
  */
 export class ChangeCache {
@@ -61,8 +68,11 @@ export class ChangeCache {
   readonly #targetedEndpoints = new Map<string, CacheEntry>();
   /** The endpoints of tasks outside the live set of a staged update. */
   readonly #withheldEndpoints = new Map<string, CacheEntry>();
+  /** By ID, session level and the service's networks that the node is on. */
+  readonly #services = new Map<string, CacheEntry>();
 
   clear(): void {
+    this.#services.clear();
     this.#endpoints.clear();
     this.#plainEndpoints.clear();
     this.#lostEndpoints.clear();
@@ -72,6 +82,18 @@ export class ChangeCache {
 
   encode(change: AssignmentChange): Uint8Array {
     return encodeChange(change);
+  }
+
+  /** Returns a service for a node on `networkIds`. A hidden service has no ports in the routing mesh. */
+  service(service: Service, context: ServiceContext): DesiredObject | undefined {
+    const { networkIds, ingressId, sessionLevel, isHidden } = context;
+    const joined = networkIdsOfService(service).filter((id) => networkIds.has(id));
+    const key = `${service.id}/${String(sessionLevel)}/${joined.join()}`;
+    return memoize(this.#services, key, [service, ingressId, isHidden], () => {
+      const wire = toWireService(service, context);
+      const value = wire && isHidden ? withoutMesh(wire) : wire;
+      return value && withFingerprint({ op: 'put', kind: 'service', id: service.id, value });
+    });
   }
 
   /** `id` is that of the endpoint, `node` that of the task, and `sessionLevel` that of the receiving agent. */

@@ -63,6 +63,10 @@ export class ChangeLog {
     return this.#positionsByDigest.get(digest);
   }
 
+  get(kind: AssignmentKind, id: string): SharedObject | undefined {
+    return this.#objects.get(kind)?.get(id);
+  }
+
   idsOf(kind: AssignmentKind): string[] {
     return [...(this.#objects.get(kind)?.keys() ?? [])];
   }

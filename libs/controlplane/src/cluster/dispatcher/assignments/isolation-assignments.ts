@@ -12,15 +12,9 @@ import {
 import { hasNetworkPolicy, networkPolicyOf } from '@skep/model/network-policy';
 import { ipv6AddressesOf } from '@skep/model/node-addresses';
 import { projectOf, type ReadTx } from '@skep/store';
-import {
-  ISOLATION_ID,
-  type WireHostPorts,
-  type WireIsolation,
-  type WireRoutes,
-  type WireService,
-} from '@skep/wire';
+import { ISOLATION_ID, type WireHostPorts, type WireIsolation, type WireRoutes } from '@skep/wire';
 
-import type { AssignmentView } from './assignment-view.ts';
+import type { AssignmentView, ChangedObject } from './assignment-view.ts';
 import { withFingerprint, type DesiredObject } from './change-cache.ts';
 import { RESTRICTED, ROUTED, isLive } from './wire-objects.ts';
 
@@ -46,10 +40,6 @@ export const hasActiveProjects = (tx: Pick<ReadTx, 'list'>): boolean => tx.list(
  */
 export function isHiddenFrom(tx: ReadTx, serviceName: string, sessionLevel: number): boolean {
   return !sessionSupports(sessionLevel, 'isolation') && projectOf(tx, serviceName) !== DEFAULT_PROJECT;
-}
-
-export function withoutMesh({ evenPorts: _evenPorts, ...service }: WireService): WireService {
-  return { ...service, ingressPorts: [] };
 }
 
 /** Returns the projects that may use the routes of a service, unless that is only the default project. */
@@ -85,22 +75,52 @@ export function haveSameHostPorts(before: Task | undefined, after: Task | undefi
   return isDeepEqual(hostPortsOf(before), hostPortsOf(after));
 }
 
-function isolationOf({ tx, servicesOn }: AssignmentView): WireIsolation | undefined {
-  const projects = projectsOf(tx);
-  const [restricted] = servicesOn(RESTRICTED);
-  if (projects.length === 0 && restricted === undefined) {
-    return undefined;
-  }
+function proxyPortsOf({ tx, servicesOn }: AssignmentView): number[] {
   const { httpPort, httpsPort, consoleDomain } = proxySettingsOf(tx.cluster());
   const [routed] = servicesOn(ROUTED);
-  const nodes = tx.list('node').sort((a, b) => (a.id < b.id ? -1 : 1));
+  return (routed ?? consoleDomain) === undefined ? [] : [httpPort, httpsPort];
+}
+
+function hasPolicies({ servicesOn }: AssignmentView): boolean {
+  const [restricted] = servicesOn(RESTRICTED);
+  return restricted !== undefined;
+}
+
+function isolationOf(view: AssignmentView): WireIsolation | undefined {
+  const projects = projectsOf(view.tx);
+  if (projects.length === 0 && !hasPolicies(view)) {
+    return undefined;
+  }
+  const nodes = view.tx.list('node').sort((a, b) => (a.id < b.id ? -1 : 1));
   const addresses = nodes.map((node) => [node.id, extraAddressesOf(node)] as const);
   return {
     projects,
     olderNodes: nodes.filter((node) => !supports(node, 'isolation')).map(({ id }) => id),
     nodeAddresses: Object.fromEntries(addresses.filter(([, list]) => list.length > 0)),
-    proxyPorts: (routed ?? consoleDomain) === undefined ? [] : [httpPort, httpsPort],
+    proxyPorts: proxyPortsOf(view),
   };
+}
+
+/** Whether the isolation settings still hold after a service or node has changed. It reads no other node or project. */
+export function isIsolationCurrent(
+  view: AssignmentView,
+  current: WireIsolation | undefined,
+  { kind, id }: ChangedObject,
+): boolean {
+  if (current === undefined) {
+    return !hasPolicies(view);
+  }
+  if (kind === 'service') {
+    return (
+      (current.projects.length > 0 || hasPolicies(view)) &&
+      isDeepEqual(current.proxyPorts, proxyPortsOf(view))
+    );
+  }
+  const node = view.tx.get('node', id);
+  return (
+    current.olderNodes.includes(id) === (node !== undefined && !supports(node, 'isolation')) &&
+    isDeepEqual(current.nodeAddresses[id] ?? [], node === undefined ? [] : extraAddressesOf(node))
+  );
 }
 
 function changeOf(

@@ -28,11 +28,9 @@ export function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
     task.spec.container.secrets?.forEach(({ secretId }) => secretIds.add(secretId));
     task.spec.container.configs?.forEach(({ configId }) => configIds.add(configId));
   }
-  for (const attachment of view.tx.list('attachment')) {
-    if (attachment.nodeId === nodeId) {
-      memberIds.push(attachment.id);
-      networkIdsOf(attachment).forEach((id) => networkIds.add(id));
-    }
+  for (const attachment of view.tx.find('attachment', 'node', nodeId)) {
+    memberIds.push(attachment.id);
+    networkIdsOf(attachment).forEach((id) => networkIds.add(id));
   }
   return { memberIds, networkIds, secretIds, configIds };
 }

@@ -115,6 +115,13 @@ function networksOf(service: Service): { target: string; aliases: string[] }[] {
   }));
 }
 
+/** Returns the networks that a service joins or has a VIP on. An ID can appear more than once. */
+export function networkIdsOfService(service: Service): string[] {
+  const ids = (service.endpoint?.virtualIps ?? []).map(({ networkId }) => networkId);
+  liveSpecs(service).forEach(({ task }) => task.networks?.forEach(({ target }) => ids.push(target)));
+  return ids;
+}
+
 /** A pseudo network ID for routing mesh ports, which are open on every node. */
 export const EVERYWHERE = '*';
 
@@ -137,8 +144,7 @@ export function basicAuthSecretIdsOf(service: Service | undefined): string[] {
  */
 export function reachOf(service: Service): string[] {
   const networkIds = [
-    ...networksOf(service).map(({ target }) => target),
-    ...(service.endpoint?.virtualIps ?? []).map(({ networkId }) => networkId),
+    ...networkIdsOfService(service),
     ...(ingressPortsOf(service).length === 0 ? [] : [EVERYWHERE]),
     ...(servedRoutesOf(service).length === 0 ? [] : [ROUTED]),
     ...(hasNetworkPolicy(service.spec) ? [RESTRICTED] : []),
@@ -194,6 +200,10 @@ export function toWireService(
       .filter(({ aliases }) => aliases.length > 0)
       .map(({ target, aliases }) => ({ networkId: target, names: aliases })),
   };
+}
+
+export function withoutMesh({ evenPorts: _evenPorts, ...service }: WireService): WireService {
+  return { ...service, ingressPorts: [] };
 }
 
 /** Converts a task for an agent with the given session level, with the service's current stop settings. */
