@@ -43,23 +43,24 @@ export function prioritizeAgent(log: Log): void {
 
 /** Raises the priority of a manager, which lacks the privilege to do so. Returns false until its Raft thread exists. */
 export function prioritizeManager(pid: number, log: Log): boolean {
-  const raft = findThread(pid, 'raft');
+  const [raft] = findThreads(pid, 'raft');
   if (raft !== undefined) {
-    prioritizeThread(pid, EVENT_LOOP_NICE, log);
+    // If the threads of the garbage collector fall behind, the event loop does their work in one long pause.
+    [pid, ...findThreads(pid, 'V8Worker')].forEach((id) => prioritizeThread(id, EVENT_LOOP_NICE, log));
     prioritizeThread(raft, RAFT_NICE, log);
   }
   return raft !== undefined;
 }
 
-function findThread(pid: number, name: string): number | undefined {
+function findThreads(pid: number, name: string): number[] {
   const tasks = `/proc/${String(pid)}/task`;
   try {
     return readdirSync(tasks)
       .map(Number)
-      .find((id) => readFileOrEmpty(`${tasks}/${String(id)}/comm`).trim() === name);
+      .filter((id) => readFileOrEmpty(`${tasks}/${String(id)}/comm`).trim() === name);
   } catch {
     // The process has exited.
-    return undefined;
+    return [];
   }
 }
 
