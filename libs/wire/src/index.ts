@@ -63,7 +63,13 @@ export {
 } from './retained-logs.ts';
 export { LogSearchProgress, SEARCHED_LOGS_MAX, type FoundLine, type LogSearchOpen } from './log-search.ts';
 export { PullCredentials } from './pull-credentials.ts';
-export { RpcClient, type RpcClientPorts, type RpcConnection, type RpcSocket } from './rpc/client.ts';
+export {
+  RpcClient,
+  type RpcClientPorts,
+  type RpcConnection,
+  type HeartbeatFault,
+  type RpcSocket,
+} from './rpc/client.ts';
 export { CHANNEL_FRAME_BYTES_MAX, RPC_ENDPOINTS, type RpcEndpoint } from './rpc/endpoints.ts';
 export {
   RPC_TABLE,

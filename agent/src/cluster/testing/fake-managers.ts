@@ -32,7 +32,7 @@ export class FakeManagers {
   }
 
   /** Starts a manager that serves only `path`, and returns its address. */
-  open(path: string, respond: (frame: Buffer) => object): Promise<string> {
+  open(path: string, respond: (frame: Buffer) => object | undefined): Promise<string> {
     const { certificatePem: cert, keyPem: key, caPem: ca } = this.tls;
     const server = createServer({
       cert,
@@ -49,7 +49,10 @@ export class FakeManagers {
       }
       sockets.handleUpgrade(request, stream, head, (socket) => {
         socket.on('message', (frame: Buffer) => {
-          socket.send(encodeFrame(respond(frame)));
+          const response = respond(frame);
+          if (response !== undefined) {
+            socket.send(encodeFrame(response));
+          }
         });
       });
     });

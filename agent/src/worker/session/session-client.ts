@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 
 import { processTimers, resolvesWithin } from '@skep/io/timers';
-import { backoffMs, errorMessage, every, type Timers } from '@skep/kernel';
+import { backoffMs, errorMessage, type Timers } from '@skep/kernel';
 import {
   AssignmentsAssembler,
   CLOSE_RESTART,
@@ -10,12 +10,14 @@ import {
   decodeFrame,
   encodeFrame,
   type AgentMessage,
+  type HeartbeatFault,
   type ManagerAddress,
   type RpcSocket,
 } from '@skep/wire';
 
 import type { NodeTls } from '../../cluster/identity-store.ts';
 import { dialManager, type DialManager } from '../../cluster/manager-client.ts';
+import { Heartbeats } from './heartbeats.ts';
 import { LeaderSearch, type LeaderConnection, type LeaderSearchOptions } from './leader-search.ts';
 
 /** Timeout from the hello to the welcome, which requires a Raft commit. A leader without quorum never sends it. */
@@ -26,10 +28,6 @@ const RETRY = { baseMs: 20, maxMs: 1_000 };
 /** Backoff for a host that the leader rejects as a clone. */
 const CLONE_RETRY_MIN_MS = 1_000;
 const CLONE_RETRY_MAX_MS = 15_000;
-/** The connection counts as dead after this many missed heartbeat acknowledgements. */
-const MISSED_HEARTBEATS_MAX = 3;
-/** After this fraction of the heartbeat interval without a response, the client checks for a new leader. */
-const SUSPECT_AFTER = 0.5;
 /** Timers run before frames are read. If this process was blocked, the response is among those frames. */
 const READ_DELAY_MS = 50;
 /** Timeout for the close handshake on shutdown. */
@@ -78,7 +76,8 @@ export class SessionClient {
   #successor: LeaderConnection | undefined;
   /** Consecutive rejections as a clone. */
   #cloneRejections = 0;
-  #missedHeartbeats = 0;
+  /** Only for a socket that does not send the heartbeats itself. */
+  #heartbeats: Heartbeats | undefined;
   #cancelFailoverCheck: () => void = () => undefined;
   #wake: (() => void) | undefined;
   #done: Promise<void> = Promise.resolve();
@@ -204,16 +203,15 @@ export class SessionClient {
   /** Resolves when the connection closes, with true if a session was established. */
   async #attempt({ addr, socket, closed }: LeaderConnection): Promise<boolean> {
     this.#socket = socket;
-    let stopHeartbeat: (() => void) | undefined;
     const stopWaiting = this.#timers.after(WELCOME_TIMEOUT_MS, () => {
       socket.terminate();
     });
     const assembler = new AssignmentsAssembler();
     socket.on('message', (data: Uint8Array) => {
       const message = this.#decode(socket, data, assembler);
-      if (message?.t === 'welcome' && stopHeartbeat === undefined) {
+      if (message?.t === 'welcome' && !this.#isOpen) {
         stopWaiting();
-        stopHeartbeat = this.#opened(socket, addr, message);
+        this.#opened(socket, addr, message);
       } else if (message !== undefined) {
         this.#receive(message);
       }
@@ -222,7 +220,8 @@ export class SessionClient {
     await closed;
     const wasOpen = this.#isOpen;
     stopWaiting();
-    stopHeartbeat?.();
+    this.#heartbeats?.stop();
+    this.#heartbeats = undefined;
     this.#cancelFailoverCheck();
     this.#search?.cancel();
     if (wasOpen) {
@@ -259,32 +258,36 @@ export class SessionClient {
     }
   }
 
-  /** Starts the heartbeats and returns a function that stops them. */
-  #opened(socket: RpcSocket, addr: string, welcome: Welcome): () => void {
+  #opened(socket: RpcSocket, addr: string, welcome: Welcome): void {
+    const intervalMs = welcome.heartbeatMs;
+    const report = (fault: HeartbeatFault): void => this.#onHeartbeatFault(socket, addr, fault);
     this.#isOpen = true;
     this.#cloneRejections = 0;
-    this.#missedHeartbeats = 0;
     this.#ports.log.info({ addr, sessionId: welcome.sessionId }, 'manager session opened');
-    socket.keepAlive?.(welcome.heartbeatMs);
+    socket.keepAlive?.(intervalMs, report);
     this.#learnManagers(welcome.managers);
     this.#ports.opened(welcome);
-    return every(this.#timers, welcome.heartbeatMs, () => {
-      this.#missedHeartbeats += 1;
-      if (this.#missedHeartbeats > MISSED_HEARTBEATS_MAX) {
-        this.#ports.log.warn({ addr }, 'manager is not responding to heartbeats');
-        socket.terminate();
-        return;
-      }
-      this.send({ t: 'heartbeat' });
-      this.#cancelFailoverCheck();
-      this.#cancelFailoverCheck = this.#timers.after(welcome.heartbeatMs * SUSPECT_AFTER, () => {
-        this.#ports.heartbeatLate?.();
-        this.#cancelFailoverCheck = this.#timers.after(
-          READ_DELAY_MS,
-          () => void this.#checkFailover(socket, addr),
-        );
-      });
-    });
+    if (socket.keepAlive === undefined) {
+      const send = (): boolean => {
+        this.send({ t: 'heartbeat' });
+        return true;
+      };
+      this.#heartbeats = new Heartbeats({ timers: this.#timers, intervalMs, send, report });
+    }
+  }
+
+  #onHeartbeatFault(socket: RpcSocket, addr: string, fault: HeartbeatFault): void {
+    if (fault === 'silent') {
+      this.#ports.log.warn({ addr }, 'manager is not responding to heartbeats');
+      socket.terminate();
+      return;
+    }
+    this.#ports.heartbeatLate?.();
+    this.#cancelFailoverCheck();
+    this.#cancelFailoverCheck = this.#timers.after(
+      READ_DELAY_MS,
+      () => void this.#checkFailover(socket, addr),
+    );
   }
 
   /**
@@ -307,7 +310,7 @@ export class SessionClient {
   }
 
   #receive(message: ManagerMessage): void {
-    this.#missedHeartbeats = 0;
+    this.#heartbeats?.received();
     this.#cancelFailoverCheck();
     this.#search?.cancel();
     switch (message.t) {

@@ -1,6 +1,6 @@
 import type { MessagePort } from 'node:worker_threads';
 
-import type { RpcEndpoint } from '@skep/wire';
+import type { HeartbeatFault, RpcEndpoint } from '@skep/wire';
 
 import type { NodeTls } from '../../cluster/identity-store.ts';
 
@@ -12,13 +12,16 @@ export interface DialRequest {
   readonly port: MessagePort;
   /** One shared counter of the bytes that are not yet written to the socket. */
   readonly unsentBytes: Int32Array;
+  /** One shared counter that the main thread increments while it is not blocked. */
+  readonly progress: Int32Array;
 }
 
 export type SocketCommand =
   | { readonly op: 'send'; readonly data: Uint8Array }
   | {
       readonly op: 'keepAlive';
-      readonly data: Uint8Array;
+      readonly heartbeat: Uint8Array;
+      readonly ack: Uint8Array;
       readonly intervalMs: number;
       readonly stallMsMax: number;
     }
@@ -27,5 +30,6 @@ export type SocketCommand =
 export type SocketEvent =
   | { readonly op: 'open' }
   | { readonly op: 'message'; readonly data: Uint8Array }
+  | { readonly op: 'fault'; readonly fault: HeartbeatFault }
   | { readonly op: 'rejected'; readonly statusCode: number | undefined }
   | { readonly op: 'error'; readonly error: unknown };

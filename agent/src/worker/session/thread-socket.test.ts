@@ -36,13 +36,42 @@ test('writes frames while the main thread is blocked', async () => {
   expect(echoed).toEqual(['resync']);
 });
 
-test('sends a limited number of heartbeats each time that the main thread falls silent', async () => {
-  const { socket, echoed } = await connect();
-  const stall = ['heartbeat', 'heartbeat', 'heartbeat'];
-  socket.keepAlive(1, 3);
-  await expect.poll(() => echoed, { timeout: 10_000 }).toEqual(stall);
-  socket.send(encodeFrame({ t: 'resync' }));
-  await expect.poll(() => echoed, { timeout: 10_000 }).toEqual([...stall, 'resync', ...stall]);
+/** Connects to a manager that counts the heartbeats, and acknowledges them while `isResponding`. */
+async function connectWithHeartbeats() {
+  const manager = { heartbeats: 0, isResponding: true };
+  const socket = dial(
+    await managers.open('/session', () => {
+      manager.heartbeats += 1;
+      return manager.isResponding ? { t: 'heartbeatAck' } : undefined;
+    }),
+  );
+  const events: string[] = [];
+  socket.on('message', () => events.push('message'));
+  await once(socket, 'open');
+  return { socket, manager, events };
+}
+
+test('stops the heartbeats while the main thread makes no progress, and resumes them', async () => {
+  const { socket, manager } = await connectWithHeartbeats();
+  const startedMs = performance.now();
+  // The main thread signals its progress every 2 s, so each signal permits four heartbeats.
+  socket.keepAlive(1, undefined, 3);
+  await expect.poll(() => manager.heartbeats, { timeout: 10_000 }).toBeGreaterThan(3);
+  expect(manager.heartbeats).toBeLessThanOrEqual(3 + 4 * Math.ceil((performance.now() - startedMs) / 1000));
+  socket.terminate();
+  await once(socket, 'close');
+});
+
+test('passes on an acknowledgement only if it ends a fault', async () => {
+  const { socket, manager, events } = await connectWithHeartbeats();
+  socket.keepAlive(50, (fault) => events.push(fault));
+  await expect.poll(() => manager.heartbeats, { timeout: 10_000 }).toBeGreaterThan(3);
+  manager.isResponding = false;
+  await expect.poll(() => events, { timeout: 10_000 }).toContain('silent');
+  manager.isResponding = true;
+  await expect.poll(() => events.at(-1), { timeout: 10_000 }).toBe('message');
+  // On a busy machine, other responses may have been late too.
+  expect(`start ${events.join(' ')}`).not.toMatch(/(start|message) message/);
   socket.terminate();
   await once(socket, 'close');
 });

@@ -1,16 +1,32 @@
 import { EventEmitter } from 'node:events';
 import { MessageChannel, Worker, type MessagePort } from 'node:worker_threads';
 
+import { pollTimers } from '@skep/io/timers';
 import { prepareWorkerModule } from '@skep/io/worker-module';
-import { encodeFrame, type AgentMessage, type RpcEndpoint, type RpcSocket } from '@skep/wire';
+import { every } from '@skep/kernel';
+import {
+  encodeFrame,
+  type AgentMessage,
+  type HeartbeatFault,
+  type ManagerMessage,
+  type RpcEndpoint,
+  type RpcSocket,
+} from '@skep/wire';
 
 import type { NodeTls } from '../../cluster/identity-store.ts';
 import type { DialRequest, SocketCommand, SocketEvent } from './thread-protocol.ts';
 
 /** The heartbeats end after this long, so that the tasks of a hung swarmd or a dead disk still fail over. */
 const STALL_MS_MAX = 30_000;
-const HEARTBEAT = encodeFrame({ t: 'heartbeat' } satisfies AgentMessage);
+const PROGRESS_MS = 2_000;
+const FRAMES = {
+  heartbeat: encodeFrame({ t: 'heartbeat' } satisfies AgentMessage),
+  ack: encodeFrame({ t: 'heartbeatAck' } satisfies ManagerMessage),
+};
 
+const newCounter = (): Int32Array => new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+
+const progress = newCounter();
 let thread: Worker | undefined;
 
 /** The thread has no error handler: like a bug on the main thread, a failure ends swarmd, and systemd restarts it. */
@@ -20,16 +36,18 @@ function startThread(): Worker {
     resourceLimits: { maxYoungGenerationSizeMb: 2 },
   });
   worker.unref();
+  every(pollTimers, PROGRESS_MS, () => Atomics.add(progress, 0, 1));
   return worker;
 }
 
 /**
  * A connection to a manager that the session thread owns. The main thread makes synchronous system calls, and on a
- * saturated disk any of them can block for seconds. The session thread then responds to pings and sends the heartbeats.
+ * saturated disk any of them can block for seconds. The session thread therefore responds to pings and sends the heartbeats.
  */
 export class ThreadSocket extends EventEmitter implements RpcSocket {
   readonly #port: MessagePort;
-  readonly #unsentBytes = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  readonly #unsentBytes = newCounter();
+  #onFault: ((fault: HeartbeatFault) => void) | undefined;
 
   constructor(addr: string, tls: NodeTls, endpoint: RpcEndpoint) {
     super();
@@ -38,9 +56,8 @@ export class ThreadSocket extends EventEmitter implements RpcSocket {
     port1.on('message', (event: SocketEvent) => this.#receive(event));
     port1.on('close', () => this.emit('close'));
     thread ??= startThread();
-    thread.postMessage({ addr, tls, endpoint, port, unsentBytes: this.#unsentBytes } satisfies DialRequest, [
-      port,
-    ]);
+    const request: DialRequest = { addr, tls, endpoint, port, unsentBytes: this.#unsentBytes, progress };
+    thread.postMessage(request, [port]);
   }
 
   get bufferedAmount(): number {
@@ -54,8 +71,13 @@ export class ThreadSocket extends EventEmitter implements RpcSocket {
     this.#post({ op: 'send', data }, [data.buffer]);
   }
 
-  keepAlive(intervalMs: number, stallMsMax: number = STALL_MS_MAX): void {
-    this.#post({ op: 'keepAlive', data: HEARTBEAT, intervalMs, stallMsMax });
+  keepAlive(
+    intervalMs: number,
+    onFault?: (fault: HeartbeatFault) => void,
+    stallMsMax: number = STALL_MS_MAX,
+  ): void {
+    this.#onFault = onFault;
+    this.#post({ op: 'keepAlive', ...FRAMES, intervalMs, stallMsMax });
   }
 
   close(code?: number): void {
@@ -77,6 +99,9 @@ export class ThreadSocket extends EventEmitter implements RpcSocket {
         return;
       case 'message':
         this.emit('message', event.data);
+        return;
+      case 'fault':
+        this.#onFault?.(event.fault);
         return;
       case 'rejected':
         if (!this.emit('unexpected-response', undefined, event)) {

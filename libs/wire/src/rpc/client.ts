@@ -9,14 +9,17 @@ import type { RpcEndpoint } from './endpoints.ts';
 import { isFinal, isTransient, tryManagers, type RetryPorts } from './retry.ts';
 import { RPC_TABLE, type RpcCall, type RpcCallName, type RpcRequest, type RpcResponse } from './table.ts';
 
+/** The response to one heartbeat is overdue, or the peer has missed so many that the connection counts as dead. */
+export type HeartbeatFault = 'late' | 'silent';
+
 /** The part of a `ws` client socket that calls and the session use. */
 export interface RpcSocket {
   readonly bufferedAmount: number;
   send(frame: Uint8Array): void;
   close(code?: number): void;
   terminate(): void;
-  /** Makes a socket that has its own thread send heartbeats while the caller's thread is blocked. */
-  keepAlive?(heartbeatMs: number): void;
+  /** Makes a socket that has its own thread send the heartbeats. It passes on an acknowledgement only after a fault. */
+  keepAlive?(heartbeatMs: number, onFault?: (fault: HeartbeatFault) => void): void;
   on(event: 'open' | 'close', listener: () => void): unknown;
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'message', listener: (data: Uint8Array) => void): unknown;
