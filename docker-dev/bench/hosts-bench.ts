@@ -17,6 +17,7 @@ const flags = benchOptions() as {
   readonly json: boolean;
   readonly only: readonly string[];
   readonly stacks: number;
+  readonly 'no-network': boolean;
   readonly name: string;
 };
 const SERVICES = 5;
@@ -40,9 +41,11 @@ function stackFile(port: number): string {
     stop_signal: 'SIGKILL',
     deploy: { replicas: REPLICAS },
   };
+  const networkOf = (index: number): object =>
+    flags['no-network'] ? { network_mode: 'none' } : index === 0 ? { ports: [`${String(port)}:80`] } : {};
   const services = Array.from({ length: SERVICES }, (_, index) => [
     `s${String(index)}`,
-    index === 0 ? { ...service, ports: [`${String(port)}:80`] } : service,
+    { ...service, ...networkOf(index) },
   ]);
   return JSON.stringify({ services: Object.fromEntries(services) as object });
 }
@@ -119,7 +122,9 @@ async function deploy(lab: Lab, cluster: BenchCluster): Promise<Deployment> {
   await sleep(SETTLE_MS);
   const after = usageOf(lab);
   console.error(`deployed on ${String(lab.hosts.length)} hosts`);
-  await checkPorts(lab);
+  if (!flags['no-network']) {
+    await checkPorts(lab);
+  }
   return {
     elapsedMs,
     totalMs: after.totalMs - before.totalMs,

@@ -157,6 +157,7 @@ const SINGLE = {
       json,
       only: only('3', '30', '60'),
       stacks: integer('number of stacks, each with 25 tasks', 20, { max: 200 }),
+      'no-network': flag('give the tasks no network, so that each node receives only its own'),
       name: text('NAME', 'name of the lab', 'hosts'),
     },
   },
