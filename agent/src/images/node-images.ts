@@ -3,7 +3,7 @@ import { isLocalAddress } from '../network/kernel/local-address.ts';
 
 import { Mutex } from '@skep/io/concurrency';
 import { sleep } from '@skep/io/timers';
-import { SwarmError, errorMessage, every, isSwarmError, type Timers } from '@skep/kernel';
+import { SwarmError, errorMessage, poll, isSwarmError, type Timers } from '@skep/kernel';
 import { MEDIA_TYPES } from '@skep/oci';
 import type { AgentMessage, ImageSource, RpcResponse } from '@skep/wire';
 
@@ -97,7 +97,7 @@ export class NodeImages implements ClusterImages {
     });
     engine.shared.join(this);
     this.#ensureServer();
-    this.#stopChecks = every(timers, CHECK_MS, () => {
+    this.#stopChecks = poll(timers, CHECK_MS, () => {
       this.#ensureServer();
     });
   }

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 
-import { errorMessage, every, type Timers } from '@skep/kernel';
+import { errorMessage, poll, type Timers } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { advanced } from '../engine/volume/copies/copy-tracker.ts';
@@ -37,7 +37,7 @@ export class CopyMonitor {
   start(): void {
     this.#catchUp();
     let polledAtMs = Date.now();
-    this.#stopPolling = every(this.#timers, POLL_MS, () => {
+    this.#stopPolling = poll(this.#timers, POLL_MS, () => {
       // A process that was suspended has not noticed the end of its session.
       if (Date.now() - polledAtMs >= OFFLINE_MS) {
         this.#catchUp();

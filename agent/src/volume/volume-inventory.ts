@@ -1,4 +1,4 @@
-import { defined, every, type Timers } from '@skep/kernel';
+import { defined, poll, type Timers } from '@skep/kernel';
 import { volumeOptionsDigest, volumeStorageOf, sessionSupports } from '@skep/model';
 import { DIVERGED_FROM_LABEL } from '@skep/model/replication';
 import { NodeVolume, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
@@ -64,7 +64,7 @@ export class VolumeInventory {
       this.#ports.events.subscribe((event) => {
         this.#observe(event);
       }),
-      every(this.#ports.timers, EMPTY_CHECK_MS, () => {
+      poll(this.#ports.timers, EMPTY_CHECK_MS, () => {
         this.#checkEmpty();
       }),
     ];

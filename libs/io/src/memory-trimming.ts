@@ -1,6 +1,6 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
-import { errorMessage, every, type Timers } from '@skep/kernel';
+import { errorMessage, poll, type Timers } from '@skep/kernel';
 
 /** V8 checks every 8 s whether it may collect, and the collection takes 1 s more. */
 const CHECK_INTERVAL_MS = 10_000;
@@ -43,7 +43,7 @@ export function releaseMemoryWhenIdle(ports: MemoryPorts): () => void {
   let isCollecting = false;
   let idleChecks = 0;
   let lastBytes = ports.residentBytes();
-  return every(ports.timers, CHECK_INTERVAL_MS, () => {
+  return poll(ports.timers, CHECK_INTERVAL_MS, () => {
     const isBusy = ports.busyShare() >= BUSY_SHARE_MIN;
     idleChecks += 1;
     const bytes = ports.residentBytes();
@@ -71,7 +71,7 @@ export function releaseMemoryWhenIdle(ports: MemoryPorts): () => void {
  */
 export function limitLargeProcess(ports: LargeProcessPorts): void {
   let isLimited = false;
-  every(ports.timers, CHECK_INTERVAL_MS, () => {
+  poll(ports.timers, CHECK_INTERVAL_MS, () => {
     if (ports.heapBytes() >= LARGE_HEAP_BYTES) {
       if (!isLimited) {
         isLimited = true;

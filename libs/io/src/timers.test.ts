@@ -2,6 +2,8 @@ import { getEventListeners } from 'node:events';
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
+import { poll } from '@skep/kernel';
+
 import { DELAY_MAX_MS, pollUntil, processTimers, resolvesWithin, sleep, withTimeout } from './timers.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -16,6 +18,17 @@ test('processTimers clamps a long delay instead of firing at once', () => {
   expect(run).not.toHaveBeenCalled();
   vi.advanceTimersByTime(1);
   expect(run).toHaveBeenCalledOnce();
+});
+
+test('periodic checks share their wake-ups, whenever they were started', () => {
+  const times: number[] = [];
+  for (const periodMs of [2000, 3000, 5000, 10_000]) {
+    vi.advanceTimersByTime(330);
+    poll(processTimers, periodMs, () => times.push(performance.now()));
+  }
+  vi.advanceTimersByTime(60_000);
+  expect(times.length).toBeGreaterThan(55);
+  expect(times.filter((atMs) => atMs % 2000 !== 0)).toEqual([]);
 });
 
 test('only an awaited timer keeps the process alive', async () => {

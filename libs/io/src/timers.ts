@@ -19,22 +19,24 @@ function startTimer(delayMs: number, run: () => void, keepsAlive: boolean): () =
   };
 }
 
-/** The real {@link Timers}. They do not keep the process alive, and clamp delays to {@link DELAY_MAX_MS}. */
-export const processTimers: Timers = {
-  after: (delayMs, run) => (delayMs <= 0 ? dueJobs.add(run) : startTimer(delayMs, run, false)),
-};
-
-const POLL_STEP_MS = 1_000;
+const POLL_STEP_MS = 2_000;
 
 /**
- * Timers for periodic checks, with delays of at least a second. They move each deadline to the nearest whole second, so
- * that the checks of an idle process share their wake-ups, which cost more than most checks.
+ * Timers for periodic checks, with delays of at least a second. They move each deadline to the nearest even second, or
+ * whole second for a shorter delay. The checks of an idle process then share their wake-ups, which cost more than most checks.
  */
 export const pollTimers: Timers = {
   after: (delayMs, run) => {
     const nowMs = performance.now();
-    return startTimer(Math.round((nowMs + delayMs) / POLL_STEP_MS) * POLL_STEP_MS - nowMs, run, false);
+    const stepMs = delayMs < POLL_STEP_MS ? POLL_STEP_MS / 2 : POLL_STEP_MS;
+    return startTimer(Math.round((nowMs + delayMs) / stepMs) * stepMs - nowMs, run, false);
   },
+};
+
+/** The real {@link Timers}. They do not keep the process alive, and clamp delays to {@link DELAY_MAX_MS}. */
+export const processTimers: Timers = {
+  after: (delayMs, run) => (delayMs <= 0 ? dueJobs.add(run) : startTimer(delayMs, run, false)),
+  coarse: pollTimers,
 };
 
 /** The default of the functions below. A process must not exit while it awaits one of them. */

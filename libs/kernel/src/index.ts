@@ -66,7 +66,7 @@ export { shellQuote } from './shell-quote.ts';
 export { runSteps, takeSteps, type Steps } from './steps.ts';
 export { compileTemplate, type Template } from './template/template.ts';
 export type { TemplateFunctions } from './template/functions.ts';
-export { every, type Timers } from './timers.ts';
+export { every, poll, type Timers } from './timers.ts';
 export { formatBytes, formatDurationMs, parseBytes, parseDurationMs } from './units.ts';
 export { VERSION } from './version.ts';
 export { logFile } from './log-file.ts';

@@ -36,7 +36,8 @@ export interface ReservedPortsOptions {
 }
 
 const HOST = { listenerFingerprint, observeListeners, observeConfiguredSsh };
-const POLL_MS = 3000;
+const POLL_MS = 2000;
+const CONFLICT_TTL_MS = 3000;
 const SSH_CONFIG_INTERVAL_MS = 60_000;
 /** systemd can be slow during boot. After this time, the start continues with the saved SSH configuration. */
 const SSH_CONFIG_WAIT_MS = 5000;
@@ -123,7 +124,7 @@ export class ReservedPorts implements PortPolicy {
   async #scan(): Promise<void> {
     const contested = new Set(this.#conflicts.keys());
     for (const [key, atMs] of this.#conflicts) {
-      if (performance.now() - atMs > POLL_MS) {
+      if (performance.now() - atMs > CONFLICT_TTL_MS) {
         this.#conflicts.delete(key);
       }
     }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import { defined, errorMessage, every, type Timers } from '@skep/kernel';
+import { defined, errorMessage, poll, type Timers } from '@skep/kernel';
 import { sessionSupports } from '@skep/model';
 import { type AgentMessage, type DataPathResult } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -60,7 +60,7 @@ export class DataPathProbe {
     this.#cluster = { self: cluster.self, peers: usablePeers(cluster) };
     this.#target?.rounds.setPeers(this.#cluster.peers.filter(({ isReady }) => isReady));
     if (this.#stop === undefined) {
-      this.#stop = every(this.#ports.timers, PROBE_TICK_MS, () => this.#guard(() => this.#tick()));
+      this.#stop = poll(this.#ports.timers, PROBE_TICK_MS, () => this.#guard(() => this.#tick()));
       this.pings.listen();
     }
   }

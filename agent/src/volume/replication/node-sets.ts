@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
 
 import { KeyedMutex, Mutex } from '@skep/io/concurrency';
-import { defined, errorMessage, every, type Timers } from '@skep/kernel';
+import { defined, errorMessage, poll, type Timers } from '@skep/kernel';
 import { isDataDirectory } from '@skep/model';
 import type { HostResponse, SetStatus, VolumeSetRequest } from '@skep/wire';
 
@@ -15,7 +15,7 @@ import { SETS_PATH } from './replication-protocol.ts';
 import { notServed } from './set-primary.ts';
 import { SetReplica, noMembers, notStandby, type ReplicaPorts } from './set-replica.ts';
 
-const MAINTENANCE_MS = 5_000;
+const MAINTENANCE_MS = 4_000;
 
 export const SETS_PREFIX = `${PATH_PREFIX}${SETS_PATH}/`;
 
@@ -49,7 +49,7 @@ export class NodeSets {
     const maintain = (): void => this.#all().forEach((replica) => void replica.maintain());
     this.#all().forEach((replica) => void replica.start());
     maintain();
-    this.#stopMaintenance = every(this.#ports.timers, MAINTENANCE_MS, maintain);
+    this.#stopMaintenance = poll(this.#ports.timers, MAINTENANCE_MS, maintain);
   }
 
   /** Ends replication. The sets stay mounted. */

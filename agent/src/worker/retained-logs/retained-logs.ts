@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 
 import { KeyedMutex, Mutex } from '@skep/io/concurrency';
 import { isDiskFull } from '@skep/io/fs';
-import { SwarmError, defined, errorMessage, every, isSwarmError, type Timers } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, poll, isSwarmError, type Timers } from '@skep/kernel';
 import {
   DEFAULT_LOG_RETENTION,
   STACK_LABEL,
@@ -33,7 +33,7 @@ import { planEviction } from './eviction.ts';
 import { RetainedLogStore, type TaskMetadata } from './retained-log-store.ts';
 
 /** The interval of the checks for expired logs and for disk pressure. */
-const SWEEP_MS = 5_000;
+const SWEEP_MS = 4_000;
 /** Changes within this time share one eviction pass and one report. */
 const BATCH_MS = 200;
 /** The size limit under disk pressure. It keeps the short logs that explain why tasks failed. */
@@ -77,7 +77,7 @@ export class RetainedLogs {
     } catch (error) {
       this.#options.log.warn({ err: errorMessage(error) }, 'failed to load the logs of ended tasks');
     }
-    this.#stopSweeps = every(this.#options.timers, SWEEP_MS, () => void this.sweep());
+    this.#stopSweeps = poll(this.#options.timers, SWEEP_MS, () => void this.sweep());
   }
 
   /** The next sweep applies the limits. Without settings, as from an older leader, the current ones remain. */
