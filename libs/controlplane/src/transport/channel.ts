@@ -26,7 +26,7 @@ export interface Channel {
   readonly isOpen: boolean;
   /**
    * Queues a frame of at most `CHANNEL_FRAME_BYTES_MAX` and takes ownership of its bytes. Returns false above {@link
-   * HIGH_WATER_BYTES}: wait for {@link onDrain}. The channel is closed at {@link QUEUE_BYTES_MAX}. On a closed channel,
+   * HIGH_WATER_BYTES}, or earlier: wait for {@link onDrain}. The channel is closed at {@link QUEUE_BYTES_MAX}. On a closed channel,
    * it does nothing and returns false.
    */
   send(frame: Uint8Array): boolean;

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 
-import { HIGH_WATER_BYTES } from '../channel.ts';
 import { ACK_BYTES, AckBatcher } from './ack-batcher.ts';
 import { RECEIVE_WINDOW_BYTES } from './channel-protocol.ts';
 
@@ -15,6 +14,6 @@ test('acknowledges small frames in batches without losing bytes', () => {
   expect(acked.reduce((sum, bytes) => sum + bytes, 0)).toBe(1000 * 1024 + 10 * ACK_BYTES);
 });
 
-test('unacknowledged bytes stay below the resume threshold of both sides', () => {
-  expect(ACK_BYTES).toBeLessThan(Math.min(HIGH_WATER_BYTES, RECEIVE_WINDOW_BYTES) / 2);
+test('unacknowledged bytes stay below the resume threshold of the receiver', () => {
+  expect(ACK_BYTES).toBeLessThan(RECEIVE_WINDOW_BYTES / 2);
 });

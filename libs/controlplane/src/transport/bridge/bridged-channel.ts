@@ -8,7 +8,6 @@ import {
   CLOSE_NORMAL,
   CLOSE_OVERLOADED,
   CLOSE_POLICY,
-  HIGH_WATER_BYTES,
   QUEUE_BYTES_MAX,
   type Channel,
   type ChannelPeer,
@@ -18,6 +17,7 @@ import { CloseSignal } from '../close-signal.ts';
 import { FrameInbox } from '../frame-inbox.ts';
 import { AckBatcher } from './ack-batcher.ts';
 import type { ChannelCommand, ChannelEvent } from './channel-protocol.ts';
+import { SendWindow } from './send-window.ts';
 
 type OpenEvent = Extract<ChannelEvent, { op: 'open' }>;
 
@@ -31,18 +31,23 @@ class BridgedChannel implements Channel {
   readonly inbox: FrameInbox;
   readonly closed = new CloseSignal();
   readonly #post: (command: ChannelCommand, transfer?: ArrayBuffer) => void;
-  #unsentBytes = 0;
-  #wantsDrain = false;
+  readonly #window: SendWindow;
   #isClosing = false;
   #onDrain: (() => void)[] = [];
 
-  constructor(event: OpenEvent, post: (command: ChannelCommand, transfer?: ArrayBuffer) => void) {
+  constructor(
+    event: OpenEvent,
+    window: SendWindow,
+    post: (command: ChannelCommand, transfer?: ArrayBuffer) => void,
+  ) {
     this.id = event.id;
     this.path = event.path;
     this.query = event.query;
     this.peer = event.peer;
     this.remoteAddress = event.remoteAddress;
     this.#post = post;
+    this.#window = window;
+    this.closed.add(() => window.remove(window.unsentBytes));
     const acks = new AckBatcher((bytes) => {
       post({ op: 'consumed', id: this.id, bytes });
     });
@@ -63,16 +68,15 @@ class BridgedChannel implements Channel {
       this.close(CLOSE_POLICY, 'a frame is too large');
       return false;
     }
-    this.#unsentBytes += frame.length;
-    if (this.#unsentBytes > QUEUE_BYTES_MAX) {
+    const hasSpace = this.#window.add(frame.length);
+    if (this.#window.unsentBytes > QUEUE_BYTES_MAX) {
       this.close(CLOSE_OVERLOADED, 'send queue is full');
       return false;
     }
     // Copy the frame: it may be a view of a larger buffer, or shared with other channels.
     const copy = new Uint8Array(frame);
     this.#post({ op: 'send', id: this.id, data: copy }, copy.buffer);
-    this.#wantsDrain ||= this.#unsentBytes > HIGH_WATER_BYTES;
-    return !this.#wantsDrain;
+    return hasSpace;
   }
 
   onDrain(callback: () => void): void {
@@ -103,9 +107,7 @@ class BridgedChannel implements Channel {
   }
 
   onSent(bytes: number): void {
-    this.#unsentBytes -= bytes;
-    if (this.#wantsDrain && this.#unsentBytes <= HIGH_WATER_BYTES / 2) {
-      this.#wantsDrain = false;
+    if (this.#window.remove(bytes)) {
       for (const callback of this.#onDrain) {
         callback();
       }
@@ -117,6 +119,7 @@ class BridgedChannel implements Channel {
 export class BridgedChannels implements ChannelServer {
   readonly #handlers = new Map<string, (channel: Channel) => void>();
   readonly #channels = new Map<number, BridgedChannel>();
+  readonly #backlog = { unsentBytes: 0 };
   readonly #logger: Logger;
   #port: MessagePort | undefined;
 
@@ -165,7 +168,7 @@ export class BridgedChannels implements ChannelServer {
   }
 
   #open(event: OpenEvent): void {
-    const channel = new BridgedChannel(event, (command, transfer) => {
+    const channel = new BridgedChannel(event, new SendWindow(this.#backlog), (command, transfer) => {
       this.#post(command, transfer);
     });
     this.#channels.set(event.id, channel);

@@ -11,11 +11,12 @@ import { startKeepalive } from '../keepalive.ts';
 import { serverPath, type AcceptedSocket, type ServerPath } from '../manager-server.ts';
 import { AckBatcher } from './ack-batcher.ts';
 import { RECEIVE_WINDOW_BYTES, type ChannelCommand, type ChannelEvent } from './channel-protocol.ts';
+import { PacedWriter } from './paced-writer.ts';
+import { SENT_ACK_BYTES } from './send-window.ts';
 
 interface Bridged {
   readonly socket: WebSocket;
-  /** Acknowledges the bytes that were written to the socket. */
-  readonly sent: AckBatcher;
+  readonly writer: PacedWriter;
   /** Bytes posted to the main thread that it has not consumed yet. */
   unconsumedBytes: number;
 }
@@ -51,10 +52,9 @@ export class ChannelBridge {
   #accept({ socket, path, query, peer, remoteAddress }: AcceptedSocket): void {
     this.#lastId += 1;
     const id = this.#lastId;
-    const sent = new AckBatcher((bytes) => {
-      this.#post({ op: 'sent', id, bytes });
-    });
-    const channel: Bridged = { socket, sent, unconsumedBytes: 0 };
+    const sent = new AckBatcher((bytes) => this.#post({ op: 'sent', id, bytes }), SENT_ACK_BYTES);
+    const writer = new PacedWriter(socket, (bytes) => sent.add(bytes));
+    const channel: Bridged = { socket, writer, unconsumedBytes: 0 };
     this.#channels.set(id, channel);
     startKeepalive(socket, { isHeldBack: () => socket.isPaused });
     this.#post({ op: 'open', id, path, query, peer, remoteAddress });
@@ -96,21 +96,20 @@ export class ChannelBridge {
       case 'close':
         // A paused socket would never see the other end's close frame.
         channel.socket.resume();
+        channel.writer.flush();
         channel.socket.close(command.code, command.reason);
         break;
     }
   }
 
   #send(id: number, channel: Bridged, data: Uint8Array): void {
-    if (channel.socket.bufferedAmount > QUEUE_BYTES_MAX) {
+    if (channel.writer.unwrittenBytes > QUEUE_BYTES_MAX) {
       this.#logger.warn({ channelId: id }, 'closed a channel because the peer is not reading');
       channel.socket.close(CLOSE_OVERLOADED, 'send queue is full');
       return;
     }
     trackRelayedBytes(data.length);
-    channel.socket.send(data, () => {
-      channel.sent.add(data.length);
-    });
+    channel.writer.write(data);
   }
 
   close(): void {
