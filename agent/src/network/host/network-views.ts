@@ -159,17 +159,20 @@ export function serviceViews({ cluster, directory }: HostNetwork, networkId: str
   const hosts = new Map(cluster.peers.map(({ nodeId, addr }) => [nodeId, addr]));
   hosts.set(cluster.self.nodeId, cluster.self.dataPathAddr);
   const serving = directory.endpointsBy.network.get(networkId).filter(({ isServing }) => isServing);
-  return [...Map.groupBy(serving, ({ serviceId }) => directory.services.get(serviceId))].map(
-    ([service, endpoints]) => ({
-      name: service?.name ?? '',
+  return [...Map.groupBy(serving, ({ serviceId }) => serviceId)].map(([id, endpoints]) => {
+    const service = directory.services.get(id);
+    // A node does not receive a service that is on the ingress network only for its domains.
+    const nameInTask = id === '' ? '' : (endpoints[0]?.taskName.replace(/(\.[^.]*){2}$/, '') ?? '');
+    return {
+      name: service?.name ?? nameInTask,
       virtualIp: service?.virtualIps.find((vip) => vip.networkId === networkId)?.address,
       ports: service?.ingressPorts ?? [],
-      tasks: endpoints.map(({ id, taskName, address, nodeId }) => ({
+      tasks: endpoints.map(({ id: endpointId, taskName, address, nodeId }) => ({
         name: taskName,
-        endpointId: id,
+        endpointId,
         address,
         hostAddress: hosts.get(nodeId) ?? '',
       })),
-    }),
-  );
+    };
+  });
 }
