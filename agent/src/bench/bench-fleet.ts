@@ -25,8 +25,8 @@ import { MANAGERS, nodeAddress, stackSource, type FleetShape } from './fleet-sha
 
 /** They share an event loop and a session thread. */
 const AGENTS_PER_PROCESS = 125;
-/** Real agents have their own hosts, so they must not starve the managers' garbage collection threads. */
-const AGENT_NICE = 15;
+/** Real agents have their own hosts, so they yield to the managers. At a lower priority, they would stall until their heartbeats end. */
+const AGENT_NICE = 5;
 const PARALLEL_REQUESTS = 4;
 const PROXY_LABEL = 'edge';
 
