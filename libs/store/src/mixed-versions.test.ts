@@ -28,7 +28,7 @@ function snapshotWith(store: Store, part: Record<string, unknown>): Uint8Array {
   const framed = new Uint8Array(4 + bytes.byteLength);
   new DataView(framed.buffer).setUint32(0, bytes.byteLength);
   framed.set(bytes, 4);
-  return joinParts([...parts.slice(0, -1), framed, ...parts.slice(-1)]);
+  return joinParts(parts.toSpliced(1, 0, framed));
 }
 
 describe('older managers in a mixed cluster', () => {
@@ -117,7 +117,8 @@ test('flags ignorable kinds in entries and snapshots, and changes the digest ver
   for (const entry of [created, removed]) {
     expect(decodeCbor(encodeEntry(entry))).toMatchObject({ actions: [{ k: 'login', ign: true }] });
   }
-  const tables = [...store.capture().parts()].map((part) => decodeCbor(part.subarray(4)));
+  // The last frame, which has the history, comes in three parts.
+  const tables = [...store.capture().parts()].slice(0, -3).map((part) => decodeCbor(part.subarray(4)));
   expect(tables).toContainEqual(expect.objectContaining({ k: 'login', ign: true }));
   const versionOf = (digest: string): string => digest.split('.')[0] ?? '';
   expect(versionOf(store.digest())).not.toBe(versionOf(before));

@@ -47,7 +47,7 @@ export function captureState(state: StoreState): StateImage {
   };
 }
 
-/** The format has the entire history in one part. Yields empty parts while it encodes that. */
+/** The format has the entire history in one frame. Yields empty parts while it encodes that. */
 function* encodeTail(history: HistoryLog, recent: readonly RecentEntry[]): Iterable<Uint8Array> {
   // The longest key is last in canonical CBOR. An array header differs from an integer only in its major type.
   const chunks: Uint8Array[] = [
@@ -60,7 +60,9 @@ function* encodeTail(history: HistoryLog, recent: readonly RecentEntry[]): Itera
       yield new Uint8Array();
     }
   }
-  yield frame(joinParts(chunks));
+  // Joining the chunks would copy the history twice.
+  yield lengthPrefix(chunks.reduce((size, { length }) => size + length, 0));
+  yield* chunks;
 }
 
 /** Deduplicates task specs by content. */
@@ -90,12 +92,13 @@ class SpecTable {
   }
 }
 
-function frame(bytes: Uint8Array): Uint8Array {
-  const framed = new Uint8Array(4 + bytes.byteLength);
-  new DataView(framed.buffer).setUint32(0, bytes.byteLength);
-  framed.set(bytes, 4);
-  return framed;
+function lengthPrefix(length: number): Uint8Array {
+  const prefix = new Uint8Array(4);
+  new DataView(prefix.buffer).setUint32(0, length);
+  return prefix;
 }
+
+const frame = (bytes: Uint8Array): Uint8Array => joinParts([lengthPrefix(bytes.byteLength), bytes]);
 
 export function joinParts(parts: Iterable<Uint8Array>): Uint8Array {
   const list = [...parts];

@@ -43,6 +43,28 @@ test.each([1000, 2000])('a snapshot of %i tasks is encoded in parts of a constan
   expect(Math.max(...sizes)).toBeLessThan(150_000);
 });
 
+test.each([1000, 4000])(
+  'a snapshot of %i history records is encoded in parts of a constant size',
+  (count) => {
+    const store = new Store();
+    const driver = new StoreDriver(store);
+    const target = { kind: 'service', name: 'web' } as const;
+    for (let index = 0; index < count; index += 1) {
+      driver.run((tx) =>
+        tx.record({
+          type: 'event',
+          atMs: 1,
+          action: 'a',
+          severity: 'info',
+          target,
+          message: 'x'.repeat(500),
+        }),
+      );
+    }
+    expect(Math.max(...[...store.capture().parts()].map(({ length }) => length))).toBeLessThan(300_000);
+  },
+);
+
 test.each([200, 800])(
   'a detached view of %i tasks copies nothing, and is released at its end',
   async (taskCount) => {
