@@ -61,6 +61,9 @@ class TestManagers {
   readonly sessions: string[] = [];
   readonly dialed: string[] = [];
   queries = 0;
+  heartbeats = 0;
+  hasThread = false;
+  readonly keepAlives: Parameters<NonNullable<RpcSocket['keepAlive']>>[] = [];
   handshakeMs = 0;
   readonly #timers: Timers;
   /** Close codes of the connections that the agent closed. */
@@ -92,6 +95,7 @@ class TestManagers {
     }
     return {
       bufferedAmount: 0,
+      ...(this.hasThread && { keepAlive: (...args) => void this.keepAlives.push(args) }),
       close,
       terminate: () => {
         close();
@@ -117,6 +121,7 @@ class TestManagers {
         this.queries += 1;
         return { t: 'leader', ...leader, managers: [] };
       case 'heartbeat':
+        this.heartbeats += 1;
         return { t: 'heartbeatAck' };
       case 'hello':
         if (addr !== this.leader || this.starting.has(addr)) {
@@ -175,6 +180,25 @@ describe('SessionClient', () => {
     managers.closeCodes.length = 0;
     await client.stop({ isRestart });
     expect(managers.closeCodes).toEqual([code]);
+  });
+
+  test('leaves the heartbeats to a socket with a thread, from the hello on, and reacts to its faults', async () => {
+    const timers = new TestTimers();
+    const managers = new TestManagers(timers);
+    managers.hasThread = true;
+    const client = newClient(managers, timers);
+    client.start();
+    await timers.advance(5_000);
+    // The first call precedes the welcome, which a blocked process would read too late.
+    expect(managers.keepAlives.map(([intervalMs]) => intervalMs)).toEqual([500, 1_000]);
+    expect(managers.heartbeats).toBe(0);
+    managers.leader = 'h2';
+    managers.keepAlives[1]![1]!('late');
+    await timers.advance(500);
+    managers.keepAlives[3]![1]!('silent');
+    await timers.advance(500);
+    expect(managers.sessions).toEqual(['h1', 'h2', 'h2']);
+    await client.stop();
   });
 
   test('keeps its manager list when a manager reports an empty one', async () => {
