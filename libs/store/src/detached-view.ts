@@ -8,16 +8,10 @@ import { StateView } from './read-view.ts';
 import type { StateObserver, StoreState } from './state.ts';
 import type { ReadTx } from './tx.ts';
 
-/** Runs `read` with a view that stays unchanged while later entries are applied. It saves only what those replace. */
-export async function withDetachedView<T>(tx: ReadTx, read: (view: ReadTx) => Promise<T>): Promise<T> {
+/** Returns a view that stays unchanged while later entries are applied. It saves what those replace, until it is closed. */
+export function detachedView(tx: ReadTx): ReadTx & { close(): void } {
   assert(tx instanceof StateView, 'only the complete view of a store can be detached');
-  const view = new DetachedView(tx.state);
-  tx.state.observers.add(view);
-  try {
-    return await read(view);
-  } finally {
-    tx.state.observers.delete(view);
-  }
+  return new DetachedView(tx.state);
 }
 
 class DetachedView extends LayeredView<Override> implements StateObserver {
@@ -29,6 +23,11 @@ class DetachedView extends LayeredView<Override> implements StateObserver {
     super(state);
     this.logIndex = state.logIndex;
     this.#counts = new Map(KINDS.map((kind) => [kind, state.tables[kind].size]));
+    state.observers.add(this);
+  }
+
+  close(): void {
+    this.state.observers.delete(this);
   }
 
   count(kind: Kind): number {

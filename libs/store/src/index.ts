@@ -24,7 +24,7 @@ export {
   type Visibility,
 } from './project-view.ts';
 export { toEntries, toEntry, type Planned } from './plan.ts';
-export { withDetachedView } from './detached-view.ts';
+export { detachedView } from './detached-view.ts';
 export { attachmentsOn, servicesReferencing } from './references.ts';
 export { HISTORY_MAX } from './history-log.ts';
 export type { TimeChange } from './retime.ts';

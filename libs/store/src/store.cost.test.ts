@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 
-import { withDetachedView } from './detached-view.ts';
+import { detachedView } from './detached-view.ts';
 import { toEntries } from './plan.ts';
 import type { StateView } from './read-view.ts';
 import { StoreState } from './state.ts';
@@ -70,15 +70,12 @@ test.each([200, 800])(
   async (taskCount) => {
     const store = storeWith(taskCount);
     const planned = store.plan((tx) => tx.remove('task', 't1'), { nowMs: 2 });
-    const { total } = await countReads(() =>
-      withDetachedView(store.view(), (view) => {
-        toEntries(planned, { newId: () => 'last' }).forEach((entry) =>
-          store.apply(entry, store.logIndex + 1),
-        );
-        expect([view.count('task'), view.get('task', 't1')?.id]).toEqual([taskCount, 't1']);
-        return Promise.resolve();
-      }),
-    );
+    const { total } = await countReads(() => {
+      const view = detachedView(store.view());
+      toEntries(planned, { newId: () => 'last' }).forEach((entry) => store.apply(entry, store.logIndex + 1));
+      expect([view.count('task'), view.get('task', 't1')?.id]).toEqual([taskCount, 't1']);
+      view.close();
+    });
     expect(total).toBeLessThan(5);
     expect((store.view() as StateView).state.observers.size).toBe(0);
   },

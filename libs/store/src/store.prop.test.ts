@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { STACK_LABEL, type Service, type Task } from '@skep/model';
 
-import { withDetachedView } from './detached-view.ts';
+import { detachedView } from './detached-view.ts';
 import { encodeEntry } from './entry.ts';
 import { toEntry } from './plan.ts';
 import { Store } from './store.ts';
@@ -194,11 +194,7 @@ test('a detached view keeps the state of its creation', () => {
       const views: { view: ReadTx; expected: unknown }[] = [];
       run(steps, [store], (logIndex) => {
         if (logIndex % interval === 0) {
-          // The view stays open.
-          void withDetachedView(
-            store.view(),
-            (view) => new Promise(() => void views.push({ view, expected: contentOf(store.view()) })),
-          );
+          views.push({ view: detachedView(store.view()), expected: contentOf(store.view()) });
         }
         for (const { view, expected } of views.slice(-2)) {
           expect(contentOf(view)).toEqual(expected);

@@ -8,7 +8,7 @@ import {
 } from '@skep/health';
 import { runStepsInSlices } from '@skep/io/concurrency';
 import { runSteps, type Clock, type Steps, type Timers } from '@skep/kernel';
-import { withDetachedView, type ReadTx } from '@skep/store';
+import { detachedView, type ReadTx } from '@skep/store';
 
 import { certificateExpiryMs } from '../../cluster/ca/certificate-expiry.ts';
 import type { Controller } from '../../consensus/leadership/controller.ts';
@@ -80,11 +80,13 @@ export class HealthMonitor implements Controller {
       return cached;
     }
     const pause = (): Promise<void> => new Promise((resolve) => void timers.after(0, resolve));
-    const evaluate = (tx: ReadTx): Promise<HealthReport> =>
-      runStepsInSlices(this.#evaluate(tx, observed), 1, pause);
-    this.#evaluation ??= view((tx) => withDetachedView(tx, evaluate)).finally(() => {
-      this.#evaluation = undefined;
-    });
+    if (this.#evaluation === undefined) {
+      const tx = view(detachedView);
+      this.#evaluation = runStepsInSlices(this.#evaluate(tx, observed), 1, pause).finally(() => {
+        tx.close();
+        this.#evaluation = undefined;
+      });
+    }
     return this.#evaluation;
   }
 
