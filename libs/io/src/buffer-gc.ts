@@ -21,9 +21,9 @@ export function trackStreamedBytes(bytes: number): void {
   }
 }
 
-/** Like {@link trackStreamedBytes}, for a relay: TLS, WebSocket framing and CBOR each make a copy of the data. */
+/** Like {@link trackReceivedBytes}, for a relay: TLS, WebSocket framing and CBOR each make a copy of the data. */
 export function trackRelayedBytes(bytes: number): void {
-  trackStreamedBytes(4 * bytes);
+  trackReceivedBytes(bytes);
 }
 
 /**
