@@ -61,7 +61,7 @@ import { CgroupLock } from './runtime/cgroup-lock.ts';
 import { ExitWatcher } from './runtime/exit-watcher.ts';
 import { observePrograms } from './runtime/host-programs.ts';
 import { measureHost } from './runtime/host-usage.ts';
-import { hasProcess, processStartTicks } from './runtime/oci-runtime.ts';
+import { processStartTicks } from './runtime/oci-runtime.ts';
 import { programWarnings, versionText } from './runtime/program-versions.ts';
 import { SeccompCompiler } from './runtime/seccomp-compiler.ts';
 import { defaultSeccomp } from './runtime/seccomp-profile.ts';
@@ -80,8 +80,6 @@ import type { LocalVolumes } from './volume/local/local-volumes.ts';
 const CHECK_INTERVAL_MS = 2000;
 /** Number of containers to check before yielding to the event loop. */
 const CHECK_BATCH_SIZE = 50;
-/** Only these checks find a zombie or a reused PID. The others test whether the PID exists. */
-const THOROUGH_CHECK_EVERY = 15;
 const BUILD_CACHE_BYTES_DEFAULT = 10 * 1024 ** 3;
 
 export interface EngineOptions {
@@ -135,7 +133,6 @@ export class Engine implements EngineApi {
   readonly #oom: OomMonitor;
   readonly #registries: RegistryConfig;
   readonly #engineId: string;
-  #checkCount = 0;
   readonly #stopChecks: () => void;
   readonly #logs: LogRotation;
   readonly #collector: ImageCollector;
@@ -417,8 +414,6 @@ export class Engine implements EngineApi {
 
   /** Rotates oversized logs and detects containers whose conmon was killed. */
   async #checkContainers(): Promise<void> {
-    this.#checkCount += 1;
-    const isThorough = this.#checkCount % THOROUGH_CHECK_EVERY === 0;
     for (const [index, { record }] of this.#context.containers.list().entries()) {
       if (index % CHECK_BATCH_SIZE === CHECK_BATCH_SIZE - 1) {
         await nextTurn();
@@ -427,8 +422,7 @@ export class Engine implements EngineApi {
         continue;
       }
       try {
-        const { pid, pidStartTicks } = record.state;
-        const isRunning = (!isThorough && hasProcess(pid)) || processStartTicks(pid) === pidStartTicks;
+        const isRunning = processStartTicks(record.state.pid) === record.state.pidStartTicks;
         if (!isRunning && !existsSync(`${this.#context.paths.exits}/${record.id}`)) {
           await this.#checkLost(record.id);
         }

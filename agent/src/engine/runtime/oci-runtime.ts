@@ -1,7 +1,6 @@
 import {
   closeSync,
   constants,
-  existsSync,
   openSync,
   readFileSync,
   rmSync,
@@ -206,11 +205,6 @@ export function processStartTicks(pid: number): number | undefined {
   }
   const { hasEnded, startTicks } = parseProcStat(stat);
   return hasEnded ? undefined : Number(startTicks);
-}
-
-/** Whether any process has this PID, including a zombie. It is cheaper than {@link processStartTicks}. */
-export function hasProcess(pid: number): boolean {
-  return pid > 0 && existsSync(`/proc/${String(pid)}`);
 }
 
 /** Reads `/proc/<pid>/<name>`. Returns undefined if the process is gone. */

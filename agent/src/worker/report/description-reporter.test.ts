@@ -49,9 +49,9 @@ test('an unchanged description is sent only on request', async () => {
   expect(sent).toEqual(['initial']);
 });
 
-test('a change without an event is sent within 7 seconds, and repeated with backoff', async () => {
+test('a change without an event is sent within 5 seconds, and repeated with backoff', async () => {
   changeTo('new');
-  await advance(7_000);
+  await advance(5_000);
   expect(sent).toEqual(['new']);
   await advance(300_000);
   expect(sent).toEqual(Array(6).fill('new'));

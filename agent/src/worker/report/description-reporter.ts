@@ -1,12 +1,12 @@
 import type { Logger } from 'pino';
 
 import { Mutex } from '@skep/io/concurrency';
-import { errorMessage, poll, isDeepEqual, type Timers } from '@skep/kernel';
+import { errorMessage, every, isDeepEqual, type Timers } from '@skep/kernel';
 import type { NodeDescription } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
 /** Some changes have no event, such as disabling IPv6. */
-const POLL_MS = 6_000;
+const POLL_MS = 5_000;
 
 interface Ports {
   readonly describe: () => Promise<NodeDescription>;
@@ -47,7 +47,7 @@ export class DescriptionReporter {
   }
 
   connected(): void {
-    this.#stopPolling = poll(this.#ports.timers, POLL_MS, () => this.#poll());
+    this.#stopPolling = every(this.#ports.timers, POLL_MS, () => this.#poll());
     this.report();
   }
 
