@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 
+import { HIGH_WATER_BYTES } from '../channel.ts';
 import { ACK_BYTES, AckBatcher } from './ack-batcher.ts';
 import { RECEIVE_WINDOW_BYTES } from './channel-protocol.ts';
+import { NARROW_WINDOW_BYTES, SENT_ACK_BYTES } from './send-window.ts';
 
 test('acknowledges small frames in batches without losing bytes', () => {
   const acked: number[] = [];
@@ -14,6 +16,7 @@ test('acknowledges small frames in batches without losing bytes', () => {
   expect(acked.reduce((sum, bytes) => sum + bytes, 0)).toBe(1000 * 1024 + 10 * ACK_BYTES);
 });
 
-test('unacknowledged bytes stay below the resume threshold of the receiver', () => {
+test('unacknowledged bytes stay below the resume threshold of both sides', () => {
   expect(ACK_BYTES).toBeLessThan(RECEIVE_WINDOW_BYTES / 2);
+  expect(SENT_ACK_BYTES).toBeLessThan(Math.min(HIGH_WATER_BYTES, NARROW_WINDOW_BYTES) / 2);
 });
