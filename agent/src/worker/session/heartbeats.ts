@@ -1,5 +1,5 @@
-/* The session thread loads this module, so it must import only types. */
-import type { Timers } from '@skep/kernel';
+/* The session thread loads this module, so it must not import schemas, which take much memory. */
+import { every, type Timers } from '@skep/kernel/timers';
 import type { HeartbeatFault } from '@skep/wire';
 
 /** The connection counts as dead after this many heartbeats without a response. */
@@ -20,12 +20,12 @@ export class Heartbeats {
   readonly #ports: HeartbeatPorts;
   #missed = 0;
   #hasFault = false;
-  #cancelTick: () => void;
+  readonly #stopTicks: () => void;
   #cancelDeadline: (() => void) | undefined;
 
   constructor(ports: HeartbeatPorts) {
     this.#ports = ports;
-    this.#cancelTick = ports.timers.after(ports.intervalMs, this.#tick);
+    this.#stopTicks = every(ports.timers, ports.intervalMs, () => this.#tick());
   }
 
   /** Call it for each frame. Returns true if a fault was reported since the previous one. */
@@ -38,13 +38,12 @@ export class Heartbeats {
   }
 
   stop(): void {
-    this.#cancelTick();
+    this.#stopTicks();
     this.#cancelDeadline?.();
   }
 
-  readonly #tick = (): void => {
+  #tick(): void {
     const { timers, intervalMs } = this.#ports;
-    this.#cancelTick = timers.after(intervalMs, this.#tick);
     if (this.#missed === MISSED_MAX) {
       // The owner of the connection may be blocked, so the heartbeats continue until it reacts.
       this.#report('silent');
@@ -54,7 +53,7 @@ export class Heartbeats {
       this.#cancelDeadline?.();
       this.#cancelDeadline = timers.after(intervalMs * LATE_AFTER, () => this.#report('late'));
     }
-  };
+  }
 
   #report(fault: HeartbeatFault): void {
     this.#hasFault = true;
