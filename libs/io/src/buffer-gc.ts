@@ -21,24 +21,19 @@ export function trackStreamedBytes(bytes: number): void {
   }
 }
 
-/** Like {@link trackReceivedBytes}, for a relay: TLS, WebSocket framing and CBOR each make a copy of the data. */
-export function trackRelayedBytes(bytes: number): void {
-  trackReceivedBytes(bytes);
-}
-
 /**
- * Like {@link trackStreamedBytes}, with a minor GC every 2 MB. With 4 MB, the copies of an HTTP response still force full
- * GCs in a process with a small heap.
+ * Like {@link trackStreamedBytes}, for data that TLS, HTTP, WebSocket framing or CBOR copy. It triggers a minor GC every
+ * 2 MB. With 4 MB, the copies still force full GCs in a process with a small heap.
  */
-export function trackReceivedBytes(bytes: number): void {
+export function trackCopiedBytes(bytes: number): void {
   trackStreamedBytes(8 * bytes);
 }
 
-/** Like `source.pipe(target)`, with {@link trackReceivedBytes}. */
+/** Like `source.pipe(target)`, with {@link trackCopiedBytes}. */
 export function pipeTracked(source: Readable, target: Writable): void {
   source.pipe(target);
   source.on('data', (chunk: Buffer) => {
-    trackReceivedBytes(chunk.length);
+    trackCopiedBytes(chunk.length);
   });
 }
 

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 
-import { trackReceivedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import { SwarmError } from '@skep/kernel';
 
 import type { TransferClient } from '../transfer/transfer-client.ts';
@@ -52,7 +52,7 @@ export class PollResponse {
   async *stream(): AsyncGenerator<Buffer> {
     this.#setTimeout(TIMEOUT_MS.stream);
     for (let chunk: Buffer | undefined = this.#rest; chunk !== undefined; chunk = await this.#read()) {
-      trackReceivedBytes(chunk.length);
+      trackCopiedBytes(chunk.length);
       yield chunk;
     }
   }

@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
-import { trackReceivedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import { spawn, waitForExit, type ChildProcess, type ExitStatus } from '@skep/io/process';
 
 import { programError } from '../../engine/volume/local/set/btrfs.ts';
@@ -30,7 +30,7 @@ export async function sendSnapshot(
     exits.set(sender, waitForExit(sender));
     joiner.stdin.destroy();
     const sent = pipeline(joiner.stdout, target, { end: false, signal });
-    joiner.stdout.on('data', (chunk: Buffer) => trackReceivedBytes(chunk.length));
+    joiner.stdout.on('data', (chunk: Buffer) => trackCopiedBytes(chunk.length));
     const [statuses] = await Promise.all([Promise.all(exits.values()), sent]);
     const failure = statuses.find(({ exitCode }) => exitCode !== 0);
     if (failure !== undefined) {

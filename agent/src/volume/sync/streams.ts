@@ -1,7 +1,7 @@
 import { PassThrough, Transform, Writable, type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
-import { trackReceivedBytes, trackStreamedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes, trackStreamedBytes } from '@skep/io/buffer-gc';
 import { SwarmError } from '@skep/kernel';
 
 import { THREAD_CHUNK_BYTES } from './record-output.ts';
@@ -99,7 +99,7 @@ export function coalesceChunks(): Transform {
           flush();
         }
       }
-      trackReceivedBytes(chunk.length);
+      trackCopiedBytes(chunk.length);
       timer ??= setTimeout(flush, COALESCE_DELAY_MS);
       callback();
     },

@@ -3,7 +3,7 @@ import { setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 
 import { allowSlowAddresses } from '@skep/io/address-selection';
-import { trackRelayedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import type { Timers } from '@skep/kernel';
 
 import { managerTlsOptions, openManagerSocket } from '../../cluster/manager-socket.ts';
@@ -65,7 +65,7 @@ function relay({ addr, tls, endpoint, port, unsentBytes, progress }: DialRequest
     if (heartbeats?.received() === false && ack !== undefined && frame.equals(ack)) {
       return;
     }
-    trackRelayedBytes(frame.length);
+    trackCopiedBytes(frame.length);
     // Copy the frame: its buffer may be shared with other frames.
     const data = new Uint8Array(frame);
     post({ op: 'message', data }, [data.buffer]);
@@ -75,7 +75,7 @@ function relay({ addr, tls, endpoint, port, unsentBytes, progress }: DialRequest
   port.on('message', (command: SocketCommand) => {
     if (command.op === 'send') {
       const { length } = command.data;
-      trackRelayedBytes(length);
+      trackCopiedBytes(length);
       socket.send(command.data, () => Atomics.sub(unsentBytes, 0, length));
     } else if (command.op === 'keepAlive') {
       const { heartbeat, intervalMs, stallMsMax } = command;

@@ -1,6 +1,6 @@
 import { PassThrough, type Readable } from 'node:stream';
 
-import { trackRelayedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import type { AgentMessage, StreamPart } from '@skep/wire';
 
 /** The flow control window: the maximum of unacknowledged bytes. It must match the manager's. */
@@ -50,7 +50,7 @@ export class OpenStream {
   }
 
   receive(part: StreamPart): void {
-    trackRelayedBytes(part.data?.byteLength ?? 0);
+    trackCopiedBytes(part.data?.byteLength ?? 0);
     if (part.credit !== undefined) {
       this.#credited(part.credit);
     } else if (this.#onInput !== undefined) {
@@ -74,7 +74,7 @@ export class OpenStream {
   /** Sends a part, and applies backpressure while the window is full. */
   async write(body: PartBody, bytes: number): Promise<void> {
     this.#inFlightBytes += bytes;
-    trackRelayedBytes(bytes);
+    trackCopiedBytes(bytes);
     this.post(body);
     while (this.#inFlightBytes >= WINDOW_BYTES && !this.abort.signal.aborted) {
       await new Promise<void>((resolve) => {

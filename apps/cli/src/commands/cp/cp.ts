@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 
 import type { ResponseOf } from '@skep/contract';
-import { trackRelayedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import { SwarmError, errorMessage, formatBytes, isSwarmError } from '@skep/kernel';
 import { TarReader } from '@skep/oci/tar';
 
@@ -63,7 +63,7 @@ export function registerCp(program: Command): void {
         try {
           for await (const chunk of chunks) {
             bytes += chunk.byteLength;
-            trackRelayedBytes(chunk.byteLength);
+            trackCopiedBytes(chunk.byteLength);
             if (performance.now() - shownAtMs >= PROGRESS_INTERVAL_MS) {
               shownAtMs = performance.now();
               progress.show({ title: 'copying', bytes, totalBytes });

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { WebSocket } from 'ws';
 
 import { portForwardPath, PortForwardServerFrame } from '@skep/contract';
-import { trackRelayedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import { ERROR_CODES, SwarmError } from '@skep/kernel';
 
 import { unreachable, type Connection } from '../../connection/connection.ts';
@@ -49,7 +49,7 @@ export function relayTunnel(
     local.once('close', onLocalClose);
     socket.on('message', (data: Buffer, isBinary: boolean) => {
       if (isBinary) {
-        trackRelayedBytes(data.length);
+        trackCopiedBytes(data.length);
         if (!local.write(data) && !socket.isPaused) {
           socket.pause();
         }
@@ -83,7 +83,7 @@ export function relayTunnel(
 function sendInput(local: Socket, socket: WebSocket): void {
   const sendEof = (): void => socket.send(JSON.stringify({ t: 'eof' }));
   local.on('data', (chunk: Buffer) => {
-    trackRelayedBytes(chunk.length);
+    trackCopiedBytes(chunk.length);
     socket.send(chunk, () => socket.bufferedAmount < BUFFERED_BYTES_MAX && local.resume());
     if (socket.bufferedAmount >= BUFFERED_BYTES_MAX) {
       local.pause();

@@ -1,4 +1,4 @@
-import { trackRelayedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { decodeFrame, encodeFrame, fromWireError, toWireError } from '@skep/wire';
 
@@ -130,7 +130,7 @@ class RemoteStream implements StreamChannel {
   }
 
   deliver(item: StreamItem): void {
-    trackRelayedBytes(item.type === 'output' ? item.data.byteLength : 0);
+    trackCopiedBytes(item.type === 'output' ? item.data.byteLength : 0);
     if (!this.#isClosed) {
       this.#onItem?.(item);
     }
@@ -157,7 +157,7 @@ class RemoteStream implements StreamChannel {
 
   send(input: StreamInput): boolean {
     const { type, ...content } = input;
-    trackRelayedBytes(input.type === 'stdin' ? input.data.byteLength : 0);
+    trackCopiedBytes(input.type === 'stdin' ? input.data.byteLength : 0);
     return this.#channel.send(encodeFrame({ t: type, ...content }));
   }
 

@@ -3,7 +3,7 @@ import type { MessagePort } from 'node:worker_threads';
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
 
-import { trackRelayedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import { RPC_ENDPOINTS } from '@skep/wire';
 
 import { CLOSE_OVERLOADED, QUEUE_BYTES_MAX } from '../channel.ts';
@@ -60,7 +60,7 @@ export class ChannelBridge {
     this.#post({ op: 'open', id, path, query, peer, remoteAddress });
     socket.on('message', (data: Buffer) => {
       channel.unconsumedBytes += data.length;
-      trackRelayedBytes(data.length);
+      trackCopiedBytes(data.length);
       if (channel.unconsumedBytes > RECEIVE_WINDOW_BYTES) {
         socket.pause();
       }
@@ -108,7 +108,7 @@ export class ChannelBridge {
       channel.socket.close(CLOSE_OVERLOADED, 'send queue is full');
       return;
     }
-    trackRelayedBytes(data.length);
+    trackCopiedBytes(data.length);
     channel.writer.write(data);
   }
 

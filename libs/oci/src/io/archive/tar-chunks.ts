@@ -1,7 +1,7 @@
 import { readSync } from 'node:fs';
 import { Readable } from 'node:stream';
 
-import { trackReceivedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import { gunzip } from '@skep/io/libc/gunzip';
 
 import { detectCompression } from '../../core/media-types.ts';
@@ -26,7 +26,7 @@ export function* readFileChunks(fd: number): Generator<Buffer> {
 /** Reads a stream that allocates its chunks, and frees them early. */
 export async function* readStreamChunks(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   for await (const chunk of stream) {
-    trackReceivedBytes(chunk.length);
+    trackCopiedBytes(chunk.length);
     yield chunk;
   }
 }

@@ -13,7 +13,7 @@ import {
 } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { trackReceivedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import { isDiskFull, isErrno, moveAside, syncDirectory } from '@skep/io/fs';
 import { SwarmError, isSwarmError, unwrap } from '@skep/kernel';
 import { isDigest, parseDigest, type Digest } from '../../core/digest.ts';
@@ -148,7 +148,7 @@ export class ContentStore {
     let size = 0;
     try {
       for await (const chunk of stream as AsyncIterable<Buffer>) {
-        trackReceivedBytes(chunk.length);
+        trackCopiedBytes(chunk.length);
         await writer.write(chunk);
         size += chunk.length;
       }
@@ -359,7 +359,7 @@ async function append(transfer: {
   let offset = transfer.offset;
   try {
     for await (const chunk of stream) {
-      trackReceivedBytes(stream instanceof Readable ? chunk.length : 0);
+      trackCopiedBytes(stream instanceof Readable ? chunk.length : 0);
       offset += chunk.length;
       if (offset > blob.size) {
         throw new SwarmError(

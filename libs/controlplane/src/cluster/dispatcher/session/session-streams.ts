@@ -1,4 +1,4 @@
-import { trackRelayedBytes } from '@skep/io/buffer-gc';
+import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { ManagerMessage, StreamOpen, StreamPart } from '@skep/wire';
 
@@ -70,7 +70,7 @@ export class AgentStream {
     }
     const message: StreamPart = { ...part, t: 'stream', streamId: this.streamId };
     this.#unacknowledgedBytes += partBytes(message);
-    trackRelayedBytes(part.data?.byteLength ?? 0);
+    trackCopiedBytes(part.data?.byteLength ?? 0);
     this.#post(message);
     return this.#unacknowledgedBytes < STREAM_WINDOW_BYTES;
   }
@@ -97,7 +97,7 @@ export class AgentStream {
         this.#onDrain?.();
       }
     }
-    trackRelayedBytes(part.data?.byteLength ?? 0);
+    trackCopiedBytes(part.data?.byteLength ?? 0);
     this.#buffered.push(part);
     if (part.end === true || part.error !== undefined) {
       const { error } = part;
