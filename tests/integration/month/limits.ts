@@ -78,7 +78,7 @@ export function excesses(before: Census, after: Census, rounds: number): string[
   });
 }
 
-/** Formats one census, or a later one beside it with the limits. Figures that stay near 0 are omitted. */
+/** Formats the measurements as a table, and omits values near 0. `later` adds a second measurement and the limits. */
 export function formatCensuses(
   before: Census,
   later?: { readonly after: Census; readonly rounds: number },
