@@ -4,7 +4,15 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { poll } from '@skep/kernel';
 
-import { DELAY_MAX_MS, pollUntil, processTimers, resolvesWithin, sleep, withTimeout } from './timers.ts';
+import {
+  DELAY_MAX_MS,
+  pollTimers,
+  pollUntil,
+  processTimers,
+  resolvesWithin,
+  sleep,
+  withTimeout,
+} from './timers.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -29,6 +37,26 @@ test('periodic checks share their wake-ups, whenever they were started', () => {
   vi.advanceTimersByTime(60_000);
   expect(times.length).toBeGreaterThan(55);
   expect(times.filter((atMs) => atMs % 2000 !== 0)).toEqual([]);
+});
+
+test.each([1000, 2000, 4000])('a check with a delay of %i ms is never late', (delayMs) => {
+  for (let index = 0; index < 200; index += 1) {
+    const run = vi.fn();
+    pollTimers.after(delayMs, run);
+    vi.advanceTimersByTime(delayMs);
+    expect(run).toHaveBeenCalledOnce();
+    vi.advanceTimersByTime(10);
+  }
+});
+
+test('a check that ran just before a shared wake-up does not run again in that wake-up', () => {
+  vi.advanceTimersByTime(1999);
+  const run = vi.fn();
+  pollTimers.after(2000, run);
+  vi.advanceTimersByTime(1999);
+  expect(run).not.toHaveBeenCalled();
+  vi.advanceTimersByTime(1);
+  expect(run).toHaveBeenCalledOnce();
 });
 
 test('only an awaited timer keeps the process alive', async () => {

@@ -20,16 +20,19 @@ function startTimer(delayMs: number, run: () => void, keepsAlive: boolean): () =
 }
 
 const POLL_STEP_MS = 2_000;
+/** A timer can fire slightly early. Without this margin, its next deadline would be the same step. */
+const EARLY_MARGIN_MS = 5;
 
 /**
- * Timers for periodic checks, with delays of at least a second. They move each deadline to the nearest even second, or
- * whole second for a shorter delay. The checks of an idle process then share their wake-ups, which cost more than most checks.
+ * Timers for periodic checks, with delays of at least a second. They round each deadline down to an even second, or to
+ * a whole second for a shorter delay. The checks of an idle process then share their wake-ups, which cost more than most checks.
  */
 export const pollTimers: Timers = {
   after: (delayMs, run) => {
     const nowMs = performance.now();
     const stepMs = delayMs < POLL_STEP_MS ? POLL_STEP_MS / 2 : POLL_STEP_MS;
-    return startTimer(Math.round((nowMs + delayMs) / stepMs) * stepMs - nowMs, run, false);
+    const dueMs = Math.floor((nowMs + delayMs + EARLY_MARGIN_MS) / stepMs) * stepMs;
+    return startTimer(Math.min(dueMs - nowMs, delayMs), run, false);
   },
 };
 

@@ -6,7 +6,7 @@ export interface Timers {
   readonly coarse?: Timers;
 }
 
-/** Like {@link every}, for a check in an idle process whose period is at least two seconds and may vary by one. */
+/** Like {@link every}, for a check in an idle process whose period is at least two seconds. It may run early. */
 export function poll(timers: Timers, periodMs: number, run: () => void): () => void {
   return every(timers.coarse ?? timers, periodMs, run);
 }
