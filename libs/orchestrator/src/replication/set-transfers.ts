@@ -39,7 +39,7 @@ export function firstFitting(
 ): Node {
   const request = {
     index: new VolumeIndex(tx),
-    nodes: NodeSet.fromStore(tx),
+    nodes: NodeSet.fromTotals(tx),
     names: set.volumes,
     sources,
     isMove: true,

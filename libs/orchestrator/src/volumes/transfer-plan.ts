@@ -228,6 +228,7 @@ function reserve(
     return undefined;
   }
   for (const bound of slots) {
+    nodes.track(index.tx, bound.service.id);
     const spec = repinned(bound.service.spec, from, node);
     const demand = demandOf(index.tx, { ...bound.service, spec }, { spec: spec.task });
     const among = (nodeId: string): boolean => nodeId === node.id;

@@ -71,7 +71,7 @@ export function restoreVolume(tx: WriteTx, input: RestoreVolumeInput, env: Contr
   const part = { copy, name, origin: name === copy.name ? originOf(index, { copy, name }) : undefined };
   const isAlone = input.only === true || !replacesData(tx, part.origin, resolveTarget(tx, input.toNode));
   const others = isAlone ? [] : savedWith(index, part, input.copies);
-  return startRestore(tx, [part, ...others], input, { ...env, nodes: NodeSet.fromStore(tx) });
+  return startRestore(tx, [part, ...others], input, { ...env, nodes: NodeSet.fromTotals(tx) });
 }
 
 /** A volume that is normally empty, such as one for dumps, has no state that the others must match. */
@@ -91,7 +91,7 @@ export function restoreVolumes(
   env: ControlEnv,
 ): VolumeTransfer[] {
   const index = new VolumeIndex(tx);
-  const nodes = NodeSet.fromStore(tx);
+  const nodes = NodeSet.fromTotals(tx);
   const parts = input.restores.map((restore): Part => ({ ...restore, origin: originOf(index, restore) }));
   // A volume that no longer exists returns to the node of those that were saved with it.
   const anchorOf = ({ copy, origin }: Part): Volume | undefined =>
@@ -230,7 +230,7 @@ export function recoverVolumes(tx: WriteTx, input: RecoverVolumesInput, env: Con
       `${node} is up and has no unavailable volume; to move its volumes, run "swarm node drain ${node} --move-volumes"`,
     );
   }
-  const nodes = NodeSet.fromStore(tx);
+  const nodes = NodeSet.fromTotals(tx);
   return startEach(lost, (origin) => {
     const { name } = origin;
     const problem = problemOf(index, origin);

@@ -74,7 +74,7 @@ export function moveVolume(tx: WriteTx, input: MoveVolumeInput, env: ControlEnv)
     const nodes = nodeNames([source, ...others]);
     throw new SwarmError('invalid_argument', `volume ${input.volume} is on ${nodes}; choose one with --from`);
   }
-  return startMove(tx, source, { ...input, ...env, nodes: NodeSet.fromStore(tx) });
+  return startMove(tx, source, { ...input, ...env, nodes: NodeSet.fromTotals(tx) });
 }
 
 type MoveOptions = ControlEnv &
@@ -231,7 +231,7 @@ export function moveNodeVolumes(tx: WriteTx, input: MoveNodeVolumesInput, env: C
       (copy) => copy.nodeId === node.id && index.boundServices(copy).some((service) => !isGlobal(service)),
     )
     .sort((a, b) => (a.name < b.name ? -1 : 1));
-  const options = { ...input, ...env, nodes: NodeSet.fromStore(tx) };
+  const options = { ...input, ...env, nodes: NodeSet.fromTotals(tx) };
   const started = startEach(copies, (copy) => startMove(tx, copy, options));
   if (input.drain === true && started.skipped.length > 0) {
     const reasons = [...new Set(started.skipped.map(({ reason }) => reason))].join('; ');
