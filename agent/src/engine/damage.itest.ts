@@ -165,6 +165,17 @@ test('opens with a corrupt blob and repairs it on the next pull', async () => {
   await expectIntactStore();
 });
 
+test('reports an image without its unpacked layer as absent, so that a task pulls it again', async () => {
+  const reference = await publish('small', 1);
+  await fixture.engine.images.pull(reference);
+  await fixture.close();
+  await rm(join(disk, 'engine', 'l'), { recursive: true });
+  const { images } = await fixture.open();
+  expect(await images.has(reference)).toBe(false);
+  await images.pull(reference);
+  expect(await images.has(reference)).toBe(true);
+});
+
 /** Flips one bit in the middle of a file, if the file exists. */
 function flipBit(path: string): void {
   if (!existsSync(path)) {

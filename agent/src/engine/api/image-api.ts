@@ -191,7 +191,7 @@ export interface ImageApi {
     imageIds: readonly string[],
     includesPulled?: boolean,
   ): Promise<{ readonly ids: readonly string[]; readonly isConfirmed: boolean }>;
-  /** True when the reference or id is in the local store. This counts as a use, so the image is still there for the caller. */
+  /** True when the reference or id is in the local store, with all its layers. This counts as a use, so the image is still there for the caller. */
   has(ref: string): Promise<boolean>;
   list(): Promise<readonly ImageSummary[]>;
   inspect(ref: string): Promise<ImageDetails>;

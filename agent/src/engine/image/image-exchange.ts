@@ -115,7 +115,7 @@ export class ImageExchange implements SharedImages {
     const requested = unwrap(parseReference(image.reference));
     const before = images.find(formatReference(requested))?.manifestDigest;
     const existing = images.findManifest(manifest);
-    if (existing !== undefined && images.layers.chain(existing.config.diffIds) !== undefined) {
+    if (existing !== undefined && images.isUnpacked(existing)) {
       const references = fetchedImageNames(requested, manifest, images.registryNamesOf(existing.id));
       await images.add({ manifestDigest: manifest, references });
       return this.#completePull(requested, existing, before);

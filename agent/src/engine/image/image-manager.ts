@@ -214,7 +214,7 @@ export class ImageManager implements ImageApi {
   async has(ref: string): Promise<boolean> {
     const image = this.#context.images.find(ref);
     this.#context.images.markUsed(image?.id);
-    return Promise.resolve(image !== undefined);
+    return Promise.resolve(image !== undefined && this.#context.images.isUnpacked(image));
   }
 
   async list(): Promise<readonly ImageSummary[]> {

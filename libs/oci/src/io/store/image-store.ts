@@ -59,6 +59,11 @@ export interface StoredImage {
 /** A full reference to assign to an image. */
 export type ImageName = Omit<ReferenceTarget, 'imageId'> & { readonly name: string };
 
+/** Returns the digests of an image's blobs, and the chain IDs of its layers. */
+export function contentOf({ id, manifestDigest, manifest, config }: StoredImage): readonly Digest[] {
+  return [id, manifestDigest, ...manifest.layers.map(({ digest }) => digest), ...chainIds(config.diffIds)];
+}
+
 /** The images of one host, with their references and unpacked layers. */
 export class ImageStore {
   readonly content: ContentStore;
@@ -223,9 +228,16 @@ export class ImageStore {
     readonly manifestDigest: Digest;
     readonly references: readonly ImageName[];
   }): Promise<StoredImage> {
-    this.markUsed(this.findManifest(image.manifestDigest)?.id);
-    await this.layers.flush();
-    const stored = await this.#read(image.manifestDigest, Date.now());
+    // A known image may be removed before this call adds it again.
+    const known = this.findManifest(image.manifestDigest);
+    const release = this.pin(known === undefined ? [] : contentOf(known));
+    let stored: StoredImage;
+    try {
+      await this.layers.flush();
+      stored = await this.#read(image.manifestDigest, Date.now());
+    } finally {
+      release();
+    }
     if (image.references.length > 0) {
       this.#anonymous.delete(stored.id);
     } else if (!this.#images.has(stored.id)) {
@@ -284,6 +296,11 @@ export class ImageStore {
     // After a crash, a listed image whose manifest is gone is dropped when the list is loaded.
     await this.#retry.writeOrDefer(() => this.#write());
     return this.collect();
+  }
+
+  /** Whether a container can use the image. If not, a pull repairs it. */
+  isUnpacked(image: StoredImage): boolean {
+    return this.layers.chain(image.config.diffIds) !== undefined;
   }
 
   /** Returns the unpacked layers of an image, base layer first. Throws `data_loss` if one is missing. */

@@ -3,8 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { Prng } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
@@ -12,8 +13,10 @@ import { testSize } from '@skep/kernel/testing';
 import { buildArchive, buildImage } from '../../testing/image-builder.ts';
 import { ImageStore } from '../store/image-store.ts';
 import { loadImages } from './load-images.ts';
+import { pullImage } from './pull-image.ts';
 
 const ROUNDS = 10;
+const PLATFORM = { os: 'linux', architecture: 'amd64' };
 
 let root: string;
 let store: ImageStore;
@@ -39,10 +42,66 @@ async function load(name: string): Promise<string> {
     store,
     archive: Readable.from([archive]),
     scratchRoot: root,
-    platform: { os: 'linux', architecture: 'amd64' },
+    platform: PLATFORM,
   });
   return loaded?.image.id ?? '';
 }
+
+async function pull(name: string): Promise<string> {
+  const {
+    blobs,
+    manifestDigest: digest,
+    manifestMediaType: mediaType,
+  } = buildImage({ layers: [[{ path: name, type: 'file', content: name }]] });
+  const { image } = await pullImage({
+    store,
+    reference: { domain: 'registry.test', path: name, digest },
+    platform: PLATFORM,
+    client: {
+      findDigest: () => Promise.resolve(digest),
+      getManifest: () => Promise.resolve({ bytes: blobs.get(digest)!, digest, mediaType }),
+      openBlob: (blob) => Promise.resolve(Readable.from([blobs.get(blob)])),
+    },
+  });
+  return image.id;
+}
+
+async function expectIntact(imageId: string): Promise<void> {
+  const image = store.get(imageId);
+  expect(store.layersOf(image).filter((layer) => !existsSync(store.layers.directory(layer)))).toEqual([]);
+  for (const digest of [
+    image.manifestDigest,
+    image.id,
+    ...image.manifest.layers.map((layer) => layer.digest),
+  ]) {
+    expect(await store.content.verify(digest), digest).toBe(true);
+  }
+}
+
+test.each([
+  ['pulled', pull],
+  ['loaded', load],
+])('keeps an image intact that is %s during continuous garbage collection', async (_name, obtain) => {
+  const obtained = obtain('abc');
+  while (!(await Promise.race([obtained.then(() => true), setImmediate(false)]))) {
+    await store.collect();
+  }
+  await expectIntact(await obtained);
+});
+
+test('keeps an image intact that is removed while it gets another name', async () => {
+  const { id, manifestDigest } = store.get(await load('abc'));
+  const flush = Promise.withResolvers<void>();
+  vi.spyOn(store.layers, 'flush').mockReturnValueOnce(flush.promise);
+  const added = store.add({
+    manifestDigest,
+    references: [{ name: 'docker.io/library/other:1', digest: manifestDigest }],
+  });
+  await store.remove(id);
+  flush.resolve();
+  await added;
+  await expectIntact(id);
+});
 
 test('keeps images intact that are loaded while others are removed', async () => {
   const seed = Number(process.env['SKEP_SEED'] ?? testSize({ gate: 1, soak: Date.now() % 1_000_000 }));

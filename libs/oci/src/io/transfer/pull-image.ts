@@ -13,7 +13,7 @@ import type { Platform } from '../../core/platform.ts';
 import { formatReference, repositoryName, type ImageReference } from '../../core/reference.ts';
 import { isNoSpace } from '../archive/no-space.ts';
 import type { RemoteManifest } from '../registry/registry-client.ts';
-import type { ImageName, ImageStore, StoredImage } from '../store/image-store.ts';
+import { contentOf, type ImageName, type ImageStore, type StoredImage } from '../store/image-store.ts';
 import { chainIds, type LayerArchive } from '../store/layer-store.ts';
 import { findManifest, getManifest, type ImageReader } from './find-manifest.ts';
 import { retryTransfer } from './retry-transfer.ts';
@@ -39,6 +39,9 @@ export interface PullRequest {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** Protects blobs or layers from garbage collection until the pull ends. */
+type Hold = (digests: readonly Digest[]) => void;
+
 /** Downloads an image's layers in parallel, unpacks them, and tags the image. */
 export async function pullImage(
   request: PullRequest,
@@ -48,8 +51,12 @@ export async function pullImage(
   const top = await findManifest(request, reference, signal);
   const { manifest, digest: manifestDigest, documents } = await resolveManifest(request, top);
   const local = store.list().find(({ id }) => id === manifest.config.digest);
-  const releasePins = store.pin([
-    ...(local === undefined ? [] : digestsOf(local)),
+  // Nothing else refers to the content until the image is added.
+  const pins: (() => void)[] = [];
+  const hold: Hold = (digests) => pins.push(store.pin(digests));
+  const releasePins = (): void => pins.forEach((release) => release());
+  hold([
+    ...(local === undefined ? [] : contentOf(local)),
     ...documents.map((document) => document.digest),
     manifest.config.digest,
     ...manifest.layers.map((layer) => layer.digest),
@@ -70,7 +77,7 @@ export async function pullImage(
       store.hasLocalManifest(local) &&
       (await isComplete(store, local));
     if (!keepsLocal) {
-      await fetchContent(quietIfPresent(request, manifestDigest), manifest);
+      await fetchContent(quietIfPresent(request, manifestDigest), manifest, hold);
       // Blobs of layers that were already unpacked have not been synced yet.
       await store.layers.disk.sync();
     }
@@ -96,28 +103,25 @@ export async function pullImage(
 /** Like Docker, a pull lists no layers for an image that is already present. */
 function quietIfPresent(request: PullRequest, manifestDigest: Digest): PullRequest {
   const image = request.store.findManifest(manifestDigest);
-  const isPresent = image !== undefined && request.store.layers.chain(image.config.diffIds) !== undefined;
+  const isPresent = image !== undefined && request.store.isUnpacked(image);
   return isPresent ? { ...request, onProgress: () => undefined } : request;
 }
 
-function digestsOf({ manifestDigest, manifest, config }: StoredImage): readonly Digest[] {
-  return [manifestDigest, ...manifest.layers.map(({ digest }) => digest), ...chainIds(config.diffIds)];
-}
-
 /** Whether the documents of an image are intact, and all its layers are stored and unpacked. */
-async function isComplete({ content, layers }: ImageStore, image: StoredImage): Promise<boolean> {
+async function isComplete(store: ImageStore, image: StoredImage): Promise<boolean> {
+  const { content } = store;
   const checks = await Promise.all([
     content.verify(image.id),
     content.verify(image.manifestDigest),
     ...image.manifest.layers.map(async ({ digest, size }) => (await content.size(digest)) === size),
   ]);
-  return checks.every(Boolean) && layers.chain(image.config.diffIds) !== undefined;
+  return checks.every(Boolean) && store.isUnpacked(image);
 }
 
 /** Retries once if the failure was caused by local content that is corrupt on disk. */
-async function fetchContent(request: PullRequest, manifest: ImageManifest): Promise<void> {
+async function fetchContent(request: PullRequest, manifest: ImageManifest, hold: Hold): Promise<void> {
   try {
-    await fetchConfigAndLayers(request, manifest);
+    await fetchConfigAndLayers(request, manifest, hold);
   } catch (error: unknown) {
     const digests = [manifest.config.digest, ...manifest.layers.map((layer) => layer.digest)];
     const wasLocalCorruption =
@@ -125,11 +129,15 @@ async function fetchContent(request: PullRequest, manifest: ImageManifest): Prom
     if (!wasLocalCorruption) {
       throw error;
     }
-    await fetchConfigAndLayers(request, manifest);
+    await fetchConfigAndLayers(request, manifest, hold);
   }
 }
 
-async function fetchConfigAndLayers(request: PullRequest, manifest: ImageManifest): Promise<void> {
+async function fetchConfigAndLayers(
+  request: PullRequest,
+  manifest: ImageManifest,
+  hold: Hold,
+): Promise<void> {
   const { store } = request;
   await fetchBlob(request, manifest.config, () => undefined);
   const config = unwrap(parseImageConfig(await store.content.readDocument(manifest.config.digest)));
@@ -139,12 +147,8 @@ async function fetchConfigAndLayers(request: PullRequest, manifest: ImageManifes
       'the layers in the image configuration do not match the manifest',
     );
   }
-  const releaseChains = store.pin(chainIds(config.diffIds));
-  try {
-    await fetchLayers(request, manifest, config.diffIds);
-  } finally {
-    releaseChains();
-  }
+  hold(chainIds(config.diffIds));
+  await fetchLayers(request, manifest, config.diffIds);
 }
 
 /** A pull by tag assigns the tag and the digest reference. A pull by digest assigns only the latter. */
