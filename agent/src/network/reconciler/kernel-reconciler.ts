@@ -11,6 +11,7 @@ import type { FailedOp } from '../kernel/apply.ts';
 import { isDockerMeshEvent } from '../kernel/docker-engine.ts';
 import { KernelCache } from '../kernel/kernel-cache.ts';
 import type { KernelObject } from '../kernel/kernel-object.ts';
+import { deviceIndexOf } from '../kernel/libc.ts';
 import { NetlinkMonitor } from '../kernel/netlink-monitor.ts';
 import type { NetlinkEvents } from '../kernel/netlink-monitor.ts';
 import { observeKernel } from '../kernel/observe.ts';
@@ -157,6 +158,7 @@ export class KernelReconciler {
         ...this.#firewalls.problems,
       ];
       // Ignore failures on devices that were deleted in the meantime.
+      this.forgetDevices(vanishedVeths(failures, observed));
       const real = failures.filter(
         (failure) => failure.device === undefined || observed.objects.has(`link ${failure.device}`),
       );
@@ -294,6 +296,15 @@ export class KernelReconciler {
       // The pass has logged the error and scheduled a retry.
     }
   }
+}
+
+/** The kernel deletes a veth when its container exits, which can be before the engine reports that. */
+function vanishedVeths(failures: readonly FailedOp[], { objects }: KernelCache): Set<string> {
+  const hasVanished = (device: string): boolean => {
+    const link = objects.get(`link ${device}`);
+    return link?.kind === 'link' && link.type === 'veth' && deviceIndexOf(device) === undefined;
+  };
+  return new Set(failures.flatMap(({ device }) => device ?? []).filter(hasVanished));
 }
 
 function failureOf(failures: readonly FailedOp[]): SwarmError {
