@@ -226,7 +226,9 @@ function seriesGroupOf(line: string): string {
   if (line.startsWith('skep_http_')) {
     return 'metric series of the API';
   }
-  return /^skep_(task|route|node)_/.test(line) ? 'metric series of usage' : 'metric series';
+  return /^skep_(task|route|node)_/.test(line)
+    ? 'metric series of usage'
+    : `metric series: ${line.replace(/[{ ].*/, '')}`;
 }
 
 async function metricFigures({ paths }: Host): Promise<Figure[]> {

@@ -32,7 +32,7 @@ const ALLOWANCES: readonly Allowance[] = [
   [/^data\/raft\/(wal|snapshots), MB/, 128 * MANAGERS, 'snapshot interval'],
   [/^data\/raft\/(wal|snapshots), files/, 8 * MANAGERS, 'snapshot interval'],
   [/^data\/raft\/usage, MB/, 48 * MANAGERS, 'usage history of 1 day'],
-  [/^data\/raft\/usage, files/, 30 * MANAGERS, 'usage history of 1 day'],
+  [/^data\/raft\/usage, files/, 61 * MANAGERS, 'a checkpoint and 60 deltas'],
 
   [/^history: (audit_entry|cluster_event)/, (rounds) => 100 * rounds * MANAGERS, 'history retention'],
   [/^history: \w+_revision/, (rounds) => 10 * rounds * MANAGERS, 'history retention'],
