@@ -122,6 +122,7 @@ export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
 export { isActive, isNodeReachable, isRetired } from './tasks/slot.ts';
 export { hasReleaseFailed, recoverLastGood } from './tasks/good-revision.ts';
+export { isOnCrowdedNode } from './tasks/node-limit.ts';
 export { isTaskCurrent } from './tasks/spec-change.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
 export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';

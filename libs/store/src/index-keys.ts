@@ -28,7 +28,7 @@ import {
 
 import { isNamed, nameOf, type Kind, type ObjectOf } from './objects.ts';
 
-export const slotKey = (serviceId: string, slot: number): string => `${serviceId}/${String(slot)}`;
+export const slotKey = (serviceId: string, slot: number | string): string => `${serviceId}/${String(slot)}`;
 export const targetKey = (kind: Deployment['kind'], name: string): string => `${kind}/${name.toLowerCase()}`;
 
 /** The keys of an object in one index. A partial index has the empty key for the objects that it selects. */
@@ -93,7 +93,8 @@ const INDEXES = {
   task: {
     service: ({ serviceId }): Keys => serviceId,
     node: ({ nodeId = '' }): Keys => nodeId,
-    slot: ({ serviceId, slot }): Keys => slotKey(serviceId, slot),
+    slot: ({ serviceId, slot, nodeId = '' }): Keys =>
+      slot > 0 ? slotKey(serviceId, slot) : [slotKey(serviceId, slot), slotKey(serviceId, nodeId)],
     oneOff: (task): Keys => (isClientRun(task) ? originServiceIdOf(task) : undefined),
     /** The IDs of its secrets and configs. */
     payload: ({ spec }): Keys => payloadIdsOf(spec),

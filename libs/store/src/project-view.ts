@@ -139,7 +139,7 @@ class ProjectView implements ReadTx, Sight {
     return summarize(this.tasksByNode(nodeId));
   }
 
-  tasksBySlot(serviceId: string, slot: number): Task[] {
+  tasksBySlot(serviceId: string, slot: number | string): Task[] {
     return this.#ofOneService(serviceId, this.complete.tasksBySlot(serviceId, slot));
   }
 

@@ -81,7 +81,7 @@ export abstract class ReadQueries implements ReadTx {
     return this.find('task', 'node', nodeId);
   }
 
-  tasksBySlot(serviceId: string, slot: number): Task[] {
+  tasksBySlot(serviceId: string, slot: number | string): Task[] {
     return this.find('task', 'slot', slotKey(serviceId, slot));
   }
 

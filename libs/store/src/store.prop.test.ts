@@ -133,6 +133,9 @@ function assertIndexesMatch(view: ReadTx): void {
     expect(ids(view.tasksBySlot(serviceId, i))).toEqual(
       idsWhere((task) => task.serviceId === serviceId && task.slot === i),
     );
+    expect(ids(view.tasksBySlot(serviceId, nodeId))).toEqual(
+      idsWhere((task) => task.serviceId === serviceId && task.slot === 0 && (task.nodeId ?? '') === nodeId),
+    );
     const named = view
       .list('service')
       .filter(({ spec, pendingDelete }) => pendingDelete !== true && spec.name === `name-${serviceId}`);

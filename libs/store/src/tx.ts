@@ -37,7 +37,8 @@ export interface ReadTx {
   tasksByNode(nodeId: string): Task[];
   /** Applies a pure function to the tasks of a node. The store caches the result until one of them changes. */
   summarizeNode<T>(nodeId: string, summarize: (tasks: readonly Task[]) => T): T;
-  tasksBySlot(serviceId: string, slot: number): Task[];
+  /** Takes a slot number, or the result of `slotOrNodeOf`. All tasks of a global service have the number 0. */
+  tasksBySlot(serviceId: string, slot: number | string): Task[];
   /** Returns the tasks of `swarm run` that were created from a service. */
   oneOffTasksOf(serviceId: string): Task[];
   /** Returns the services with a live spec that publishes a port in host mode, except those that are pending deletion. */

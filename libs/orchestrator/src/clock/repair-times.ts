@@ -1,5 +1,5 @@
 import { isFromFuture } from '@skep/kernel';
-import type { Task } from '@skep/model';
+import { slotOrNodeOf, type Task } from '@skep/model';
 import { KINDS, type Kind, type ObjectOf, type ReadTx, type TimeChange, type WriteTx } from '@skep/store';
 
 import { canRepairTimes } from '../nodes/manager-level.ts';
@@ -36,14 +36,8 @@ export function repairFutureTimes(tx: WriteTx): number {
  * Call it before a task is created. Creation times order the tasks of a slot, so even a small step back of the clock would
  * make the new task look older than its predecessors.
  */
-export function keepSlotOrder(
-  tx: WriteTx,
-  { serviceId, slot, nodeId = '' }: Pick<Task, 'serviceId' | 'slot' | 'nodeId'>,
-): void {
-  const tasks =
-    slot === 0
-      ? tx.tasksByNode(nodeId).filter((task) => task.serviceId === serviceId)
-      : tx.tasksBySlot(serviceId, slot);
+export function keepSlotOrder(tx: WriteTx, position: Pick<Task, 'serviceId' | 'slot' | 'nodeId'>): void {
+  const tasks = tx.tasksBySlot(position.serviceId, slotOrNodeOf(position));
   if (tasks.some(({ createdAtMs }) => createdAtMs > tx.nowMs) && canRepairTimes(tx)) {
     moveIntoPast(
       tx,

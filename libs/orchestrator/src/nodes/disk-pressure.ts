@@ -1,4 +1,4 @@
-import { conditionOf, type Node, type Task } from '@skep/model';
+import { conditionOf, slotOrNodeOf, type Node, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { byNewest, isRunning, isActive } from '../tasks/slot.ts';
@@ -17,7 +17,7 @@ export function isOnFullDisk(task: Task, node: (id: string) => Node | undefined)
  */
 export function restartNodeOf(tx: ReadTx, task: Task): string | undefined {
   const others = tx
-    .tasksBySlot(task.serviceId, task.slot)
+    .tasksBySlot(task.serviceId, slotOrNodeOf(task))
     .filter((other) => other.id !== task.id && other.nodeId !== undefined && other.desiredState !== 'remove')
     .filter((other) => other.jobIteration === task.jobIteration)
     .filter((other) => task.nodeId === undefined || other.nodeId === task.nodeId);

@@ -1,4 +1,4 @@
-import type { Task } from '@skep/model';
+import { slotOrNodeOf, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
@@ -28,12 +28,13 @@ export function alternatesOf(tx: ReadTx, tasks: readonly Task[]): ReadonlyMap<st
 }
 
 function slotAlternatesOf(tx: ReadTx, task: Task): Task[] {
-  const { serviceId, slot, specVersion, targetTaskId } = task;
+  const { serviceId, specVersion, targetTaskId } = task;
   if (!stopsFirst(tx, serviceId)) {
     return [];
   }
-  return (slot === 0 ? tx.tasksByNode(task.nodeId ?? '') : tx.tasksBySlot(serviceId, slot))
-    .filter((other) => other.serviceId === serviceId && other.targetTaskId === targetTaskId)
+  return tx
+    .tasksBySlot(serviceId, slotOrNodeOf(task))
+    .filter((other) => other.targetTaskId === targetTaskId)
     .filter((other) => isActive(other) && other.specVersion !== specVersion)
     .filter((other) => task.desiredState === 'ready' || other.desiredState === 'ready');
 }

@@ -51,7 +51,7 @@ export function groupTasks(tx: ReadTx, tasks: Iterable<Task>): TaskGroup[] {
 /** Sorts replacements before tasks in new slots, so that a scale-up cannot cost a replica when capacity is short. */
 function replacementsFirst(tx: ReadTx, tasks: readonly Task[]): readonly Task[] {
   const [first] = tasks;
-  if (first === undefined || tasks.length === 1) {
+  if (first === undefined || first.slot === 0 || tasks.length === 1) {
     return tasks;
   }
   const replacedSlots = new Set<number>();

@@ -2,7 +2,7 @@ import { isLostTask, type Node, type Service } from '@skep/model';
 
 import { matchesPlacement } from '../nodes/node-fitness.ts';
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
-import { slotsByNode, stoppingTasks, type Slot, type SlotFacts } from '../tasks/slot.ts';
+import { slotsByNode, stoppingTasks, type Slot } from '../tasks/slot.ts';
 import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
 import { rolloutOf } from './rollout.ts';
 import { fillsWithLastGood } from './slot-revisions.ts';
@@ -57,6 +57,15 @@ export function fillNodes(
   }
 }
 
+/** A task on a node that the new constraints exclude is not replaced. It stays until the new revision has proved itself. */
+export function canBeUpdated(
+  slot: Slot,
+  { service, node }: Pick<ReconcileInput, 'service' | 'node'>,
+): boolean {
+  const host = service.lastGood && node(slot.key);
+  return host === undefined || matchesPlacement(host, service.spec.task);
+}
+
 /** Reconciles a global service: one task with the current spec on each eligible node. */
 export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readonly Node[] }): TaskPlan {
   const plan = emptyPlan();
@@ -74,17 +83,20 @@ export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readon
   for (const { facts } of occupied) {
     startReadyTasks(facts, input, plan);
   }
-  const canBeUpdated = ({ slot }: SlotFacts): boolean => {
-    const node = input.service.lastGood && input.node(slot.key);
-    return node === undefined || matchesPlacement(node, input.service.spec.task);
-  };
-  const facts = occupied.map((result) => result.facts).filter(canBeUpdated);
+  const facts = occupied.map((result) => result.facts).filter(({ slot }) => canBeUpdated(slot, input));
   const hasNode = ({ spec }: Pick<Service, 'spec'>): boolean =>
     input.nodes.some((node) => matchesPlacement(node, spec.task));
   const { lastGood } = input.service;
   const hasLeavingTasks =
     facts.length < occupied.length ||
     (lastGood !== undefined && hasNode(lastGood) && !hasNode(input.service));
+  const losesNode = (node: Node): boolean =>
+    lastGood !== undefined &&
+    matchesPlacement(node, lastGood.spec.task) &&
+    !matchesPlacement(node, input.service.spec.task);
+  if (hasLeavingTasks || input.nodes.some(losesNode)) {
+    plan.hasLinkedSlots = true;
+  }
   planUpdate(facts, { ...rolloutOf(input, plan), hasLeavingTasks });
   return plan;
 }

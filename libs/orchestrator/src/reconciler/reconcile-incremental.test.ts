@@ -45,14 +45,14 @@ describe('reconciling a single slot', () => {
     // Whether to fill another slot instead depends on the replica count.
     ['requires a full pass for a vacant slot', [taskOf(1, 'shutdown', 'shutdown')], undefined],
   ])('%s', (_name, tasks, created) => {
-    const result = reconcileSlots({ ...input, tasksOf: () => tasks }, [1]);
+    const result = reconcileSlots({ ...input, tasksOf: () => tasks }, ['1']);
     expect(result?.plan.create.length).toBe(created);
   });
 });
 
 test('scale-up skips occupied slots and waits for an old task that is still stopping', () => {
   const existing = [taskOf(5, 'running', 'running'), taskOf(6, 'running', 'shutdown')];
-  const tasksOf = (slot: number): Task[] => existing.filter((task) => task.slot === slot);
+  const tasksOf = (slot: string): Task[] => existing.filter((task) => task.slot === Number(slot));
   const plan = continueScaleUp({ ...input, tasksOf }, { afterSlot: 3, count: 4 });
   expect(plan.create.map(({ slot, desiredState }) => [slot, desiredState])).toEqual([
     [4, 'running'],

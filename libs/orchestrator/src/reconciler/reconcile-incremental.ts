@@ -10,7 +10,8 @@ import {
 } from '@skep/model';
 
 import { isSameRelease } from '../tasks/good-revision.ts';
-import { isGone, slotsByNumber, type SlotFacts } from '../tasks/slot.ts';
+import { isGone, slotsByNode, slotsByNumber, type SlotFacts } from '../tasks/slot.ts';
+import { canBeUpdated } from './reconcile-global.ts';
 import { isShuttingDown } from './reconcile-replicated.ts';
 import { reconcileSlot } from './reconcile-slot.ts';
 import { isPreparedRetry } from './retry-queue.ts';
@@ -41,6 +42,7 @@ export function settledStateOf(
   const canGrow = plan.growth !== undefined && progress === undefined;
   if (
     !hasIndependentSlots(service) ||
+    plan.hasLinkedSlots === true ||
     plan.updateStatus !== undefined ||
     (plan.hasMore === true && !canGrow)
   ) {
@@ -54,12 +56,11 @@ export function settledStateOf(
 }
 
 const hasIndependentSlots = (service: Service): boolean =>
-  service.spec.mode.type === 'replicated' &&
+  (service.spec.mode.type === 'replicated' || service.spec.mode.type === 'global') &&
   !isSidecar(service.spec) &&
   !isSuspended(service) &&
   service.stagedUpdate === undefined &&
-  !needsAllSlots(service) &&
-  (service.spec.task.placement?.maxReplicasPerNode ?? 0) === 0;
+  !needsAllSlots(service);
 
 /** The fields that a scale command writes. Without a release in progress, they have no effect on existing tasks. */
 const SCALE_FIELDS = {
@@ -91,7 +92,7 @@ export function addedReplicas(before: Service, after: Service): number {
 export interface IncrementalPlan {
   readonly plan: TaskPlan;
   /** When the next pass is due for each reconciled slot. */
-  readonly wakes: ReadonlyMap<number, number | undefined>;
+  readonly wakes: ReadonlyMap<string, number | undefined>;
 }
 
 /**
@@ -101,26 +102,26 @@ export interface IncrementalPlan {
  */
 export function reconcileSlots(
   input: IncrementalInput,
-  slots: Iterable<number>,
+  slots: Iterable<string>,
   progress?: RolloutProgress,
 ): IncrementalPlan | undefined {
   const plan = emptyPlan();
   const rollout = rolloutOf(input, plan);
-  const wakes = new Map<number, number | undefined>();
-  for (const number of slots) {
+  const wakes = new Map<string, number | undefined>();
+  for (const key of slots) {
     plan.wakeAtMs = undefined;
-    const facts = reconcileSlotNumber(number, input, plan);
+    const facts = reconcileSlotByKey(key, input, plan);
     if (facts === 'unclear') {
       return undefined;
     }
     if (facts === 'gone') {
-      progress?.delete(String(number));
+      progress?.delete(key);
     } else if (progress !== undefined) {
       progress.set(progressOf(facts, rollout));
     } else if (!planWithoutRollout(facts, rollout)) {
       return undefined;
     }
-    wakes.set(number, plan.wakeAtMs);
+    wakes.set(key, plan.wakeAtMs);
   }
   if (progress !== undefined) {
     advanceRollout(progress, rollout);
@@ -128,24 +129,25 @@ export function reconcileSlots(
   return { plan, wakes };
 }
 
-function reconcileSlotNumber(
-  number: number,
+function reconcileSlotByKey(
+  key: string,
   input: IncrementalInput,
   plan: TaskPlan,
 ): SlotFacts | 'gone' | 'unclear' {
   const { service } = input;
-  const tasks = input.tasksOf(number).filter((task) => !isGone(task));
-  // A removed slot stays empty.
+  const tasks = input.tasksOf(key).filter((task) => !isGone(task));
+  const isGlobal = service.spec.mode.type === 'global';
+  // A removed replica stays empty, but a node may need a new task.
   if (tasks.every(({ desiredState }) => desiredState === 'remove')) {
-    return 'gone';
+    return isGlobal ? 'unclear' : 'gone';
   }
-  const [slot] = slotsByNumber(tasks);
+  const [slot] = isGlobal ? slotsByNode(tasks) : slotsByNumber(tasks);
   const mayBeQueued = tasks.some(isPreparedRetry) && tasks.some(isServingTask);
   if (slot === undefined || service.pendingDelete === true || mayBeQueued) {
     return 'unclear';
   }
   const { facts, isOccupied } = reconcileSlot(slot, { ...input, tasks }, plan);
-  if (!isOccupied) {
+  if (!isOccupied || (isGlobal && !canBeUpdated(slot, input))) {
     return 'unclear';
   }
   startReadyTasks(facts, input, plan);
@@ -170,7 +172,7 @@ export function continueScaleUp(input: IncrementalInput, { afterSlot, count }: P
   let slot = afterSlot;
   while (plan.create.length < batchSize) {
     slot += 1;
-    const tasks = input.tasksOf(slot).filter((task) => !isGone(task));
+    const tasks = input.tasksOf(String(slot)).filter((task) => !isGone(task));
     const [existing] = slotsByNumber(tasks);
     const isTaken =
       existing !== undefined && reconcileSlot(existing, { ...input, tasks }, emptyPlan()).isOccupied;

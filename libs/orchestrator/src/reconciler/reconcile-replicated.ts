@@ -20,11 +20,11 @@ export function reconcileReplicated(input: ReconcileInput): TaskPlan {
 /** Fills, repairs and removes slots, but replaces no outdated task. Returns the slots that stay. */
 export function reconcileReplicas(base: ReconcileInput, plan: TaskPlan): SlotFacts[] {
   const slots = slotsByNumber(base.tasks);
-  const input: ReconcileInput = {
-    ...base,
-    overNodeLimit: tasksOverNodeLimit(base.service, slots),
-    fitnessCache: new Map(),
-  };
+  const overNodeLimit = tasksOverNodeLimit(base.service, slots);
+  const input: ReconcileInput = { ...base, overNodeLimit, fitnessCache: new Map() };
+  if (overNodeLimit.size > 0) {
+    plan.hasLinkedSlots = true;
+  }
   const occupied: SlotResult[] = [];
   const vacant: Slot[] = [];
   for (const slot of slots) {

@@ -42,7 +42,7 @@ function slotsExamined(replicas: number): number {
     });
   const slots = reconcileReplicated({ ...input, tasks }).progress?.all() ?? [];
   const progress = new RolloutProgress(slots.map((slot) => traced({ ...slot, facts: traced(slot.facts) })));
-  const step = () => reconcileSlots({ ...input, tasksOf: (slot) => [taskOf(slot)] }, [1], progress);
+  const step = () => reconcileSlots({ ...input, tasksOf: (slot) => [taskOf(Number(slot))] }, ['1'], progress);
   step();
   examined.clear();
   expect(step()?.plan.create).toMatchObject([{ slot: replicas / 2 + 1 }]);

@@ -79,6 +79,8 @@ export interface TaskPlan {
   growth?: PendingScaleUp;
   /** A scale-up continues after this slot. Absent if it has to refill emptied slots first. */
   filledUpToSlot?: number | undefined;
+  /** A change of one slot can affect the plan for another, apart from a rollout. */
+  hasLinkedSlots?: boolean;
   readonly events: PlannedEvent[];
 }
 
@@ -141,5 +143,6 @@ export interface ReconcileInput {
 
 /** Like {@link ReconcileInput}, for a pass over selected slots. */
 export type IncrementalInput = Omit<ReconcileInput, 'tasks'> & {
-  readonly tasksOf: (slot: number) => readonly Task[];
+  /** Takes the key of a slot: its number, or a node ID for a global service. */
+  readonly tasksOf: (slot: string) => readonly Task[];
 };

@@ -2,8 +2,9 @@ import {
   hasImplicitPort,
   isServingTask,
   routesOf,
-  standardPortOf,
   serviceOfTask,
+  slotOrNodeOf,
+  standardPortOf,
   type PortConfig,
   type Service,
   type Task,
@@ -26,7 +27,7 @@ function predecessorIn(tasks: readonly Task[]): Task | undefined {
 
 /**
  * Returns `Task.expectedPorts` for a new task. Many services publish ports on which nothing ever listens, so only those count
- * that worked before in the task's slot, or else in the first slot.
+ * that worked before in the task's slot, or else in the first slot or on any node of a global service.
  */
 export function expectedPortsOf(tx: ReadTx, service: Service, task: Task): number[] | undefined {
   const { spec } = serviceOfTask(service, task);
@@ -36,7 +37,8 @@ export function expectedPortsOf(tx: ReadTx, service: Service, task: Task): numbe
     return undefined;
   }
   const before =
-    predecessorIn(tx.tasksBySlot(service.id, task.slot)) ?? predecessorIn(tx.tasksBySlot(service.id, 1));
+    predecessorIn(tx.tasksBySlot(service.id, slotOrNodeOf(task))) ??
+    predecessorIn(tx.tasksBySlot(service.id, Math.min(task.slot, 1)));
   if (before === undefined) {
     return undefined;
   }

@@ -187,7 +187,7 @@ export function provenFields({ lastGood, specVersion }: Service): RevisionFields
  * Derives the last good revision from the old tasks of an unfinished update that has none: an older manager began the
  * update, or those tasks started only after it. It searches only `slots` if they are given. Returns the service.
  */
-export function recoverLastGood(tx: WriteTx, service: Service, slots?: readonly number[]): Service {
+export function recoverLastGood(tx: WriteTx, service: Service, slots?: readonly string[]): Service {
   if (service.lastGood !== undefined || !isUpdateUnfinished(service) || isRollback(service)) {
     return service;
   }

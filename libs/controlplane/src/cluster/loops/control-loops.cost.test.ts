@@ -69,7 +69,8 @@ function clusterOf(size: number): MiniCluster {
     const routed = aSpec(`site${String(index)}`, 1, { labels: { 'skep.domain': `${project}.example.com` } });
     command(cluster, (tx) => createService(tx, routed, cluster));
   }
-  const big = aSpec('big', 10 * size, { labels: { [START_AFTER_LABEL]: 'site0' } });
+  const task = { container: { image: 'good:1' }, placement: { maxReplicasPerNode: 20 } };
+  const big = aSpec('big', 10 * size, { task, labels: { [START_AFTER_LABEL]: 'site0' } });
   command(cluster, (tx) => createService(tx, big, cluster));
   cluster.pass(SWEEP_MS);
   expect(

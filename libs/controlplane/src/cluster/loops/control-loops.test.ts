@@ -329,6 +329,18 @@ describe('nodes', () => {
   });
 });
 
+test('a replica leaves a node that exceeds the per-node limit without a change of the service', () => {
+  const cluster = setUp(2);
+  const task = { container: { image: 'good:1' }, placement: { maxReplicasPerNode: 1 } };
+  const id = deploy(cluster, aSpec('web', 2, { task }));
+  cluster.pass(10_000);
+  // An adopted task has this effect.
+  cluster.run((tx) => tx.patch('task', tx.tasksByNode('n2')[0]!.id, { nodeId: 'n1' }));
+  expect(nodesOf(cluster, id)).toEqual(['n1', 'n1']);
+  cluster.pass(10_000);
+  expect(nodesOf(cluster, id)).toEqual(['n1', 'n2']);
+});
+
 describe('global services', () => {
   test('run once on every node, new ones too, and not on drained ones', () => {
     const cluster = setUp();

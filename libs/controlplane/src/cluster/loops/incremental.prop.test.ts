@@ -26,11 +26,11 @@ const NAMES = ['db', 'web'];
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 
 /** Returns what a new leader would write, apart from the placement of waiting tasks. */
-function planInFull(cluster: MiniCluster, exceptId = ''): Planned<unknown>['actions'] {
+function planInFull(cluster: MiniCluster, exceptIds: readonly string[] = []): Planned<unknown>['actions'] {
   const work = new WorkQueue();
   work.rebuild(cluster.view);
   work.isRetryDue = false;
-  work.services.delete(exceptId);
+  exceptIds.forEach((id) => work.services.delete(id));
   const context = { work, createMax: 1000, wakeTimes: new WakeTimes(), allocator: new AddressAllocator() };
   return cluster.store.plan(
     (tx) => runPass(tx, { ...context, newId: cluster.newId, onProblem: () => undefined }),
@@ -38,17 +38,39 @@ function planInFull(cluster: MiniCluster, exceptId = ''): Planned<unknown>['acti
   ).actions;
 }
 
-/** Until a release has started, it polls its dependency, so its next step may still be due. */
+/**
+ * Until a release has started, it polls its dependency, so its next step may still be due. No pass follows the
+ * intermediate states of a task that is starting, although a change to stop-first can make one of them matter.
+ */
 function missedActions(cluster: MiniCluster): Planned<unknown>['actions'] {
   const { id = '', specVersion } = cluster.view.byName('service', 'web') ?? {};
   const isWaiting = !cluster.running(id).some((task) => task.specVersion === specVersion);
-  return planInFull(cluster, isWaiting ? id : undefined);
+  const starting = cluster.view
+    .list('task')
+    .filter(({ desiredState, status }) => desiredState === 'running' && status.state === 'ready');
+  const stopFirstIds = starting
+    .map(({ serviceId }) => serviceId)
+    .filter((each) => cluster.view.get('service', each)?.spec.update?.order === 'stop-first');
+  return planInFull(cluster, [...(isWaiting ? [id] : []), ...stopFirstIds]);
 }
 
 const describeTasks = (tasks: readonly Task[]): string[] =>
   tasks.map(({ slot, specVersion, desiredState }) => [slot, specVersion, desiredState].join(' ')).sort();
 
-function randomSpec(prng: Prng, name: string): ServiceSpec {
+type Variant = 'replicated' | 'global' | 'limited per node';
+
+function randomSpec(prng: Prng, name: string, variant: Variant): ServiceSpec {
+  const spec = replicatedSpec(prng, name);
+  if (variant === 'global') {
+    const constraints = prng.pick([[], [], ['node.id!=n1'], ['node.id==n1']]);
+    return { ...spec, mode: { type: 'global' }, task: { ...spec.task, placement: { constraints } } };
+  }
+  return variant === 'replicated'
+    ? spec
+    : { ...spec, task: { ...spec.task, placement: { maxReplicasPerNode: prng.pick([1, 2, 4]) } } };
+}
+
+function replicatedSpec(prng: Prng, name: string): ServiceSpec {
   return aSpec(name, 1 + prng.nextInt(8), {
     task: { container: { image: 'good:1' }, restart: { delayNs: prng.pick([0, 1e9, 5e9]) } },
     labels: name === 'web' ? { [START_AFTER_LABEL]: 'db' } : {},
@@ -80,7 +102,7 @@ function scaleUp(cluster: MiniCluster, service: string, added: number): void {
   }
 }
 
-function act(cluster: MiniCluster, prng: Prng): void {
+function act(cluster: MiniCluster, prng: Prng, variant: Variant): void {
   const [service, nodeId] = [prng.pick(NAMES), prng.pick(NODES)];
   const tasks = cluster.running(cluster.view.byName('service', service)?.id ?? '');
   const image = prng.pick(['good:2', 'good:3', 'good:4', 'bad:1', 'crash:1']);
@@ -94,7 +116,9 @@ function act(cluster: MiniCluster, prng: Prng): void {
     () => scaleUp(cluster, service, 1 + prng.nextInt(4)),
     () => cluster.run((tx) => scaleService(tx, { service, replicas: prng.nextInt(8) })),
     () =>
-      cluster.run((tx) => updateService(tx, { service, spec: withImage(randomSpec(prng, service), image) })),
+      cluster.run((tx) =>
+        updateService(tx, { service, spec: withImage(randomSpec(prng, service, variant), image) }),
+      ),
     () => prng.chance(0.3) && cluster.run((tx) => rollbackService(tx, { service })),
     failTask,
     failTask,
@@ -106,31 +130,35 @@ function act(cluster: MiniCluster, prng: Prng): void {
   ])();
 }
 
-test.each([...new Set([...Array.from({ length: SEEDS }, (_, index) => index + 1), ...REGRESSION_SEEDS])])(
-  'incremental passes leave nothing for a full pass to do, seed %i',
-  (seed) => {
-    const prng = new Prng(seed);
-    const cluster = new MiniCluster(seed, { createMax: prng.pick([2, 200]) });
-    // The loops are then idle whenever the clock stops.
-    cluster.commitMs = 0;
-    cluster.images.set('bad:1', { endsAs: 'failed' }).set('crash:1', { endsAs: 'failed', runsMs: 700 });
-    NODES.forEach((id) => cluster.addNode(id));
-    NAMES.forEach((name) => cluster.run((tx) => createService(tx, randomSpec(prng, name), cluster)));
-    cluster.pass(0);
-    for (let step = 0; step < 60; step += 1) {
-      const isRejecting = prng.chance(0.2);
-      cluster.passesToReject = isRejecting ? prng.pick([1, 1, 2]) : 0;
-      try {
-        act(cluster, prng);
-      } catch (error) {
-        if (!isSwarmError(error)) {
-          throw error;
-        }
+const seeds = Array.from({ length: SEEDS }, (_, index) => index + 1);
+const runsOf = (variant: Variant, list: readonly number[]) => list.map((seed) => [variant, seed] as const);
+
+test.each([
+  ...runsOf('replicated', [...new Set([...seeds, ...REGRESSION_SEEDS])]),
+  ...runsOf('global', seeds),
+  ...runsOf('limited per node', seeds),
+])('incremental passes leave nothing for a full pass to do: %s, seed %i', (variant, seed) => {
+  const prng = new Prng(seed);
+  const cluster = new MiniCluster(seed, { createMax: prng.pick([2, 200]) });
+  // The loops are then idle whenever the clock stops.
+  cluster.commitMs = 0;
+  cluster.images.set('bad:1', { endsAs: 'failed' }).set('crash:1', { endsAs: 'failed', runsMs: 700 });
+  NODES.forEach((id) => cluster.addNode(id));
+  NAMES.forEach((name) => cluster.run((tx) => createService(tx, randomSpec(prng, name, variant), cluster)));
+  cluster.pass(0);
+  for (let step = 0; step < 60; step += 1) {
+    const isRejecting = prng.chance(0.2);
+    cluster.passesToReject = isRejecting ? prng.pick([1, 1, 2]) : 0;
+    try {
+      act(cluster, prng, variant);
+    } catch (error) {
+      if (!isSwarmError(error)) {
+        throw error;
       }
-      cluster.pass(prng.pick([0, 25, 70, 600, 1500, 6000]));
-      cluster.passesToReject = 0;
-      cluster.pass(isRejecting ? BACKOFF_MS : 0);
-      expect(missedActions(cluster), `step ${String(step)}`).toEqual([]);
     }
-  },
-);
+    cluster.pass(prng.pick([0, 25, 70, 600, 1500, 6000]));
+    cluster.passesToReject = 0;
+    cluster.pass(isRejecting ? BACKOFF_MS : 0);
+    expect(missedActions(cluster), `step ${String(step)}`).toEqual([]);
+  }
+});

@@ -3,6 +3,7 @@ import {
   isRunSkipped,
   isSidecar,
   isSuspended,
+  slotOrNodeOf,
   type Node,
   type Service,
   type Task,
@@ -22,6 +23,7 @@ import {
   hasRunningDependents,
   continueScaleUp,
   isActive,
+  isOnCrowdedNode,
   isRetired,
   settledStateOf,
   reapService,
@@ -123,8 +125,8 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const reapAtMs = reapTasks(tx, remaining, current);
   removeServiceIfEmpty(tx, current);
   context.taskCount += remaining.length + plan.stop.length;
-  const settled =
-    error === undefined && hold === undefined ? settledStateOf(service, plan, remaining) : undefined;
+  const isWaiting = error !== undefined || hold !== undefined || quotaRetryAtMs !== undefined;
+  const settled = isWaiting ? undefined : settledStateOf(service, plan, remaining);
   work.recordServicePass(serviceId, settled, plan.growth);
   const serviceAtMs = earliest(handoverWakeAtMs(service, tx.nowMs), quotaRetryAtMs, schedule.wakeAtMs);
   const slotsAtMs = earliest(plan.wakeAtMs, settleAtMs, reapAtMs);
@@ -134,7 +136,9 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   }
   // Otherwise each restart delay would end in another full pass.
   if (slotsAtMs !== undefined) {
-    remaining.filter(mayNeedTimer).forEach(({ slot }) => wakeTimes.set(slotKey(serviceId, slot), slotsAtMs));
+    remaining
+      .filter(mayNeedTimer)
+      .forEach((task) => wakeTimes.set(slotKey(serviceId, slotOrNodeOf(task)), slotsAtMs));
   }
   wakeTimes.set(serviceId, earliest(serviceAtMs, settled.progress ? undefined : plan.rolloutWakeAtMs));
   wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), settled.progress && plan.rolloutWakeAtMs);
@@ -186,9 +190,10 @@ export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
 export function runSlotPass(
   tx: WriteTx,
   serviceId: string,
-  slots: readonly number[],
+  queued: readonly string[],
   context: ServiceContext,
 ): boolean {
+  const slots = queued.filter((slot) => slot !== ROLLOUT_SLOT);
   const service = tx.get('service', serviceId);
   if (service === undefined || isSuspended(service) || isRunSkipped(service)) {
     return false;
@@ -201,8 +206,10 @@ export function runSlotPass(
   const settled = new Map(
     slots.map((slot) => [slot, settleLostTasks(tx, input, () => tx.tasksBySlot(serviceId, slot), context)]),
   );
-  const tasksOf = (slot: number): readonly Task[] => settled.get(slot)?.tasks ?? [];
-  const result = reconcileSlots({ ...input, tasksOf }, slots, progress);
+  const tasksOf = (slot: string): readonly Task[] => settled.get(slot)?.tasks ?? [];
+  const result = isOnCrowdedNode(tx, service, slots.flatMap(tasksOf))
+    ? undefined
+    : reconcileSlots({ ...input, tasksOf }, slots, progress);
   if (result === undefined) {
     return false;
   }

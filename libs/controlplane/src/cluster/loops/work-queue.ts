@@ -2,6 +2,7 @@ import { isDeepEqual, setOrDelete, type SwarmError } from '@skep/kernel';
 import {
   conditionOf,
   isTerminalState,
+  slotOrNodeOf,
   type Cluster,
   type Node,
   type Project,
@@ -84,12 +85,12 @@ function affectsServices(before: Cluster | undefined, after: Cluster | undefined
   return !isDeepEqual({ ...before, ...ignored }, { ...after, ...ignored });
 }
 
-/** The pseudo slot number for the update of a service. Real slots start at 1. */
-export const ROLLOUT_SLOT = 0;
+/** The pseudo slot for the update of a service. The key of a real slot is its number, or a node ID; see `slotOrNodeOf`. */
+export const ROLLOUT_SLOT = '(rollout)';
 
 /** Returns the {@link WakeTimes} key of a slot. The key of a service is its ID. */
-export function slotKey(serviceId: string, slot: number): string {
-  return `${serviceId}/${String(slot)}`;
+export function slotKey(serviceId: string, slot: string): string {
+  return `${serviceId}/${slot}`;
 }
 
 /** What a pass has taken from the queue, or has reserved on nodes. */
@@ -108,7 +109,7 @@ export class WorkQueue {
   /** Services that need a full pass. */
   readonly services = new Set<string>();
   /** Slots to reconcile individually, by service, so that one change does not scan a large service. */
-  readonly slots = new Map<string, Set<number>>();
+  readonly slots = new Map<string, Set<string>>();
   /** Services that are reconciled slot by slot until the service changes. See `settledStateOf`. */
   readonly settled = new Map<string, SettledService>();
   /** The pending scale-ups of settled services. */
@@ -242,7 +243,7 @@ export class WorkQueue {
   }
 
   /** Queues a slot, or its service if that is not settled. */
-  addSlot(serviceId: string, slot: number): void {
+  addSlot(serviceId: string, slot: string): void {
     if (!this.settled.has(serviceId)) {
       this.services.add(serviceId);
       return;
@@ -253,9 +254,7 @@ export class WorkQueue {
 
   /** Queues the slots of all tasks on a node, because they may have to move. */
   addNodeTasks(tx: ReadTx, nodeId: string): void {
-    tx.tasksByNode(nodeId).forEach(({ serviceId, slot }) => {
-      this.addSlot(serviceId, slot);
-    });
+    tx.tasksByNode(nodeId).forEach((task) => this.addSlot(task.serviceId, slotOrNodeOf(task)));
   }
 
   /** Queues a service or slot whose wake time is due. See {@link slotKey}. */
@@ -264,7 +263,7 @@ export class WorkQueue {
     if (slash < 0) {
       this.services.add(key);
     } else {
-      this.addSlot(key.slice(0, slash), Number(key.slice(slash + 1)));
+      this.addSlot(key.slice(0, slash), key.slice(slash + 1));
     }
   }
 
@@ -315,7 +314,7 @@ export class WorkQueue {
     }
     const task = after ?? before;
     if (task !== undefined && affectsService(before, after)) {
-      this.addSlot(task.serviceId, task.slot);
+      this.addSlot(task.serviceId, slotOrNodeOf(task));
       if (this.settled.get(task.serviceId)?.startedTaskId === id) {
         this.services.add(task.serviceId);
       }
