@@ -88,6 +88,7 @@ const SINGLE = {
     options: {
       json,
       scale: positive('multiply the number of agents, tasks, domains and projects', 1, { max: 10 }),
+      nodes: integer('number of agents, instead of the scaled one', undefined, { min: 6, max: 5000 }),
       only: list('scenarios after the cold start', ['leader', 'nodes', 'update']),
       proxies: integer('run the proxy on this many nodes, instead of all'),
       'no-network': flag('leave out the network planner'),

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { spawn } from '@skep/io/process';
+import { errorMessage } from '@skep/kernel';
 import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 
 import { BenchFleet } from './bench-fleet.ts';
@@ -13,6 +14,7 @@ import { Scenarios, type ScenarioResult } from './scenarios.ts';
 const flags = benchOptions() as {
   readonly json: boolean;
   readonly scale: number;
+  readonly nodes?: number;
   readonly only: readonly string[];
   readonly proxies?: number;
   readonly 'no-network': boolean;
@@ -32,6 +34,7 @@ const COLUMNS: Readonly<Record<Exclude<keyof ScenarioResult, 'scenario' | 'hasLo
   mainThreadSeconds: '(main) s',
   leaderMb: 'leader MB',
   heapMb: '(heap) MB',
+  diskMb: 'disk MB',
   sentMb: 'sent MB',
   messages: 'messages',
   completeUpdates: 'complete',
@@ -57,7 +60,7 @@ const figuresOf = ({ scenario, seconds, blockCpuMs, leaderMb }: ScenarioResult):
 ];
 
 async function measure(directory: string): Promise<void> {
-  const shape = shapeOf(flags.scale);
+  const shape = shapeOf(flags.scale, flags.nodes);
   const print = flags.json ? console.error : console.log;
   const results: ScenarioResult[] = [];
   const fleet = new BenchFleet({
@@ -93,6 +96,9 @@ async function measure(directory: string): Promise<void> {
     for (const name of flags.only) {
       await later[name as keyof typeof later]();
     }
+  } catch (error) {
+    console.error(errorMessage(error));
+    process.exitCode = 1;
   } finally {
     await fleet.close();
   }

@@ -10,6 +10,7 @@ import { present } from '@skep/kernel';
 import { joinWithToken } from '../cluster/certificate-client.ts';
 import { generateKeyAndCsr } from '../cluster/certificate-request.ts';
 import type { NodeTls } from '../cluster/identity-store.ts';
+import { readFileOrEmpty } from '../process/optional-files.ts';
 import { SEMI_SPACE_FLAG } from '../supervise/heap/heap-flags.ts';
 import { BenchManager } from './bench-manager.ts';
 import {
@@ -29,6 +30,11 @@ const AGENTS_PER_PROCESS = 125;
 const AGENT_NICE = 5;
 const PARALLEL_REQUESTS = 4;
 const PROXY_LABEL = 'edge';
+
+const residentMbOf = ({ pid }: { readonly pid?: number | undefined }): number =>
+  Math.round(
+    Number(/VmRSS:\s*(\d+)/.exec(readFileOrEmpty(`/proc/${String(pid)}/status`))?.[1] ?? 0) * 0.001024,
+  );
 
 export interface FleetOptions {
   readonly shape: FleetShape;
@@ -63,6 +69,14 @@ export class BenchFleet {
 
   get poweredOnCount(): number {
     return this.#poweredOnIds.size;
+  }
+
+  /** Returns the memory of each manager, and of all agents together. It needs no response from a process. */
+  residentMb(): { readonly managers: number[]; readonly agents: number } {
+    return {
+      managers: this.managers.map(residentMbOf),
+      agents: this.#children.reduce((sum, child) => sum + residentMbOf(child), 0),
+    };
   }
 
   /** Starts the managers, and gives each node a certificate. No agent runs yet. */

@@ -12,6 +12,7 @@ import { NODE_FILE } from '@skep/wire';
 
 import type { NodeTls } from '../cluster/identity-store.ts';
 import { connectManager } from '../docker-api/swarm/manager-transport.ts';
+import { directoryBytes } from '../engine/volume/local/directory-bytes.ts';
 import { SEMI_SPACE_FLAG } from '../supervise/heap/heap-flags.ts';
 import { prioritizeManager } from '../supervise/host/process-priority.ts';
 import { remoteOf, type ManagerCalls, type ProfileCalls, type Remote } from './fleet-protocol.ts';
@@ -58,6 +59,14 @@ export class BenchManager {
 
   get call(): Remote<ManagerCalls & ProfileCalls> {
     return present(this.#remote, 'the manager process');
+  }
+
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  diskBytes(): Promise<number> {
+    return directoryBytes(this.#options.directory);
   }
 
   /** Resolves when the manager serves its API. */

@@ -94,7 +94,7 @@ export function remoteOf<T extends Calls<T>>(child: ChildProcess): Remote<T> {
   );
   return async (name, ...[input]) => {
     const id = String((count += 1));
-    child.send({ id, name, input });
+    child.send({ id, name, input }, (error) => error !== null && responses.emit('error', error));
     return (await once(responses, id))[0] as never;
   };
 }

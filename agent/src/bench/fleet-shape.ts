@@ -24,10 +24,10 @@ export interface FleetShape {
   readonly domains: number;
 }
 
-export function shapeOf(scale: number): FleetShape {
+export function shapeOf(scale: number, nodes: number = Math.round(FULL.nodes * scale)): FleetShape {
   const stacks = Math.ceil(FULL.stacks * scale);
   return {
-    nodes: Math.max(2 * MANAGERS, Math.round(FULL.nodes * scale)),
+    nodes: Math.max(2 * MANAGERS, nodes),
     stacks,
     projects: Math.min(PROJECTS_MAX, Math.ceil(FULL.projects * scale)),
     tasks: stacks * SERVICES.length * REPLICAS,

@@ -1,17 +1,18 @@
+import { freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
 
-import { pollUntil, sleep } from '@skep/io/timers';
-import { present } from '@skep/kernel';
+import { sleep } from '@skep/io/timers';
+import { errorMessage, present } from '@skep/kernel';
 
 import type { BenchFleet } from './bench-fleet.ts';
 import type { BenchManager } from './bench-manager.ts';
 import type { AgentTotals } from './fleet-protocol.ts';
 import { MANAGERS, imageOf, type FleetShape } from './fleet-shape.ts';
+import { withinLimits } from './run-limits.ts';
 
 /** The agents count as converged after this time without a change, if their state is that of the cluster. */
 const QUIET_MS = 2000;
 const POLL_MS = 1000;
-const PROGRESS_MS = 60_000;
 
 export interface ScenarioResult {
   readonly scenario: string;
@@ -28,6 +29,8 @@ export interface ScenarioResult {
   readonly leaderMb: number;
   /** The used heap of the main thread at the end, including garbage. */
   readonly heapMb: number;
+  /** The size of the leader's data directory at the end. */
+  readonly diskMb: number;
   readonly sentMb: number;
   readonly messages: number;
   readonly completeUpdates: number;
@@ -55,7 +58,7 @@ export class Scenarios {
   /** Sessions from before this time do not count. */
   #sinceMs = 0;
   #lagMs = 0;
-  #progressAtMs = Date.now();
+  #lastTotals: AgentTotals | undefined;
 
   constructor(fleet: BenchFleet, options: ScenarioOptions) {
     this.#fleet = fleet;
@@ -91,7 +94,7 @@ export class Scenarios {
     await lost.start();
     await this.#fleet.powerOn([index]);
     this.#lostIndex = undefined;
-    await this.#converge();
+    await this.#limited(this.#converge());
   }
 
   /** Every third worker loses power. When their tasks run elsewhere, they start again, without their state. */
@@ -129,9 +132,7 @@ export class Scenarios {
     const startMs = Date.now();
     falseTimeouts.clear();
     this.#lagMs = 0;
-    this.#progressAtMs = startMs;
-    await begin();
-    const after = await this.#converge();
+    const after = await this.#limited(begin().then(() => this.#converge()));
     const leader = await this.#leader.call('sample');
     const former = present(samples[this.#leaderIndex], 'the first sample');
     const leaderIndex = await this.#fleet.leaderIndex(this.#leader.client);
@@ -147,6 +148,7 @@ export class Scenarios {
       mainThreadSeconds: (leader.mainCpuMs - former.mainCpuMs) / 1000,
       leaderMb: leader.peakBytes / 1e6,
       heapMb: leader.heapBytes / 1e6,
+      diskMb: (await this.#leader.diskBytes()) / 1e6,
       sentMb: (after.bytes - before.bytes) / 1e6,
       messages: after.messages - before.messages,
       completeUpdates: after.completeUpdates - before.completeUpdates,
@@ -181,24 +183,42 @@ export class Scenarios {
   async #totals(): Promise<AgentTotals> {
     const totals = await this.#fleet.totals(imageOf(this.#release), this.#sinceMs);
     this.#lagMs = Math.max(this.#lagMs, totals.lagMs);
-    if (Date.now() - this.#progressAtMs >= PROGRESS_MS) {
-      this.#progressAtMs = Date.now();
-      console.error(
-        `${String(totals.assigned)} agents connected, ${String(totals.current)} tasks up to date, ` +
-          `${String(this.#fleet.falseTimeouts.size)} false timeouts`,
-      );
-    }
+    this.#lastTotals = totals;
     return totals;
   }
 
   async #until(isDone: (totals: AgentTotals) => boolean | Promise<boolean>): Promise<AgentTotals> {
-    let totals: AgentTotals | undefined;
-    const check = async (): Promise<boolean> => isDone((totals = await this.#totals()));
-    if (!(await pollUntil(check, { timeoutMs: this.#options.timeoutMs, intervalMs: POLL_MS }))) {
-      const { peakBytes, blockCpuMs } = await this.#leader.call('sample');
-      const falseDown = this.#fleet.falseTimeouts.size;
-      throw new Error(`no convergence: ${JSON.stringify({ ...totals, falseDown, peakBytes, blockCpuMs })}`);
+    for (;;) {
+      const totals = await this.#totals();
+      if (await isDone(totals)) {
+        return totals;
+      }
+      await sleep(POLL_MS);
     }
-    return present(totals, 'the totals');
+  }
+
+  /** A failure includes how far the run got. */
+  async #limited<T>(work: Promise<T>): Promise<T> {
+    const reportProgress = (): void =>
+      void this.#totals().then(
+        () => console.error(this.#progress()),
+        () => undefined,
+      );
+    const availableShare = (): number => freemem() / totalmem();
+    try {
+      return await withinLimits(work, { timeoutMs: this.#options.timeoutMs, availableShare, reportProgress });
+    } catch (error) {
+      throw new Error(`${errorMessage(error)}: ${this.#progress()}`, { cause: error });
+    }
+  }
+
+  #progress(): string {
+    const { assigned = 0, current = 0 } = this.#lastTotals ?? {};
+    const { managers, agents } = this.#fleet.residentMb();
+    return (
+      `${String(assigned)} agents connected, ${String(current)} tasks up to date, ` +
+      `${String(this.#fleet.falseTimeouts.size)} false timeouts; ` +
+      `managers ${managers.join(', ')} MB, agents ${String(agents)} MB`
+    );
   }
 }
