@@ -3,6 +3,7 @@ import { networkInterfaces } from 'node:os';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Logger } from 'pino';
 
+import { CoalescingRunner } from '../../process/coalescing-runner.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { Flow } from './conntrack-message.ts';
 import { deleteFlows } from './delete-flows.ts';
@@ -31,9 +32,14 @@ export class ConntrackCleaner {
   readonly #logger: Logger;
   /** As of the last check. Undefined makes the next pass check all ports. */
   #udpPorts: UdpPorts | undefined;
+  readonly #deleteFlows: typeof deleteFlows;
+  /** Each deletion reads the complete table, so the tasks that end during one share the next. */
+  readonly #deletions = new CoalescingRunner(() => this.#deletePending(), 'the cleaner is closed');
+  #pending = { left: new Set<string>(), gone: new Set<string>() };
 
-  constructor(logger: Logger) {
+  constructor(logger: Logger, deleteMatching: typeof deleteFlows = deleteFlows) {
     this.#logger = logger;
+    this.#deleteFlows = deleteMatching;
   }
 
   /**
@@ -71,16 +77,29 @@ export class ConntrackCleaner {
   }
 
   async #deleteStale(flows: Ledger<FlowTarget>): Promise<void> {
-    const stale = staleBetween(flows.takeChanges(), flows.values);
-    if (stale.left.size + stale.gone.size > 0) {
-      await this.#delete((flow) => isStale(flow, stale));
+    const changes = flows.takeChanges();
+    const { left, gone } = staleBetween(changes, flows.values);
+    // A new task may have the address by now.
+    [...changes.keys()]
+      .filter((address) => flows.values.has(address))
+      .forEach((address) => this.#pending.gone.delete(address));
+    left.forEach((address) => this.#pending.left.add(address));
+    gone.forEach((address) => this.#pending.gone.add(address));
+    if (left.size + gone.size > 0) {
+      await this.#deletions.run();
     }
   }
 
+  async #deletePending(): Promise<void> {
+    const stale = this.#pending;
+    this.#pending = { left: new Set(), gone: new Set() };
+    await this.#delete((flow) => isStale(flow, stale), [...stale.left, ...stale.gone]);
+  }
+
   /** Returns whether it succeeded. */
-  async #delete(matches: (flow: Flow) => boolean): Promise<boolean> {
+  async #delete(matches: (flow: Flow) => boolean, addresses?: readonly string[]): Promise<boolean> {
     try {
-      const count = await deleteFlows(matches);
+      const count = await this.#deleteFlows(matches, addresses);
       this.#logger.debug({ count }, 'deleted stale conntrack entries');
       return true;
     } catch (err) {

@@ -56,11 +56,14 @@ export interface FlowsPart {
   readonly isLast: boolean;
 }
 
-export function decodeFlows(datagram: Buffer): FlowsPart {
+/** With `addresses`, it skips the entries that contain none of them. A search takes far less time than decoding. */
+export function decodeFlows(datagram: Buffer, addresses?: readonly Buffer[]): FlowsPart {
+  const present = addresses?.filter((address) => datagram.includes(address));
+  const isWanted = (body: Buffer): boolean => present?.some((address) => body.includes(address)) ?? true;
   const messages = messagesOf(datagram);
   const end = messages.findIndex(({ type }) => type === NLMSG_DONE || type === NLMSG_ERROR);
   const flows = (end === -1 ? messages : messages.slice(0, end)).flatMap(({ type, body }) =>
-    type === MESSAGE.new ? (decodeFlow(body) ?? []) : [],
+    type === MESSAGE.new && isWanted(body) ? (decodeFlow(body) ?? []) : [],
   );
   return { flows, isLast: end !== -1 };
 }
