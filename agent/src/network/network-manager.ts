@@ -118,6 +118,7 @@ export class NetworkManager implements NetworkApi {
       encryption: this.encryption,
       monotonicMs: () => performance.now(),
       plan: () => this.#plan(),
+      isBeingCreated: (device) => this.#containers.isBeingCreated(device),
       onObserved: (observation) => {
         this.#onObserved(observation);
       },

@@ -342,6 +342,10 @@ export class ContainerNetworks implements NetworkProvider {
     return this.#taken(networkId).size > 0;
   }
 
+  isBeingCreated(device: string): boolean {
+    return hostVethNames(this.#options.naming, [...this.#pending.values()].flat()).includes(device);
+  }
+
   async #adoptOne(item: LiveNetwork): Promise<void> {
     const { host, netns } = this.#options;
     const { request, prepared, pid } = item;
@@ -383,6 +387,14 @@ export class ContainerNetworks implements NetworkProvider {
       created.some(({ master }) => master === undefined)
     ) {
       await reconciler.reconcile();
+      // A pass ignores a veth that has vanished, because most belong to containers that have exited.
+      const lost = created.find(({ name }) => !reconciler.hasDevice(name));
+      if (lost !== undefined) {
+        throw new SwarmError(
+          'unavailable',
+          `the interface ${lost.name} of container ${container.name} was deleted during its setup`,
+        );
+      }
     }
   }
 

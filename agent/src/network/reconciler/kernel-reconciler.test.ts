@@ -39,6 +39,7 @@ function reconcilerOf(
     naming: SAMPLE_INPUT.naming,
     logger: pino({ level: 'silent' }),
     plan: () => plan,
+    isBeingCreated: () => false,
     onObserved,
     onReconciled: () => undefined,
     fastPath: { attach: () => Promise.resolve(), invalidateFlows: () => undefined } as unknown as FastPath,

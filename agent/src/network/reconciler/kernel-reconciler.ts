@@ -31,6 +31,8 @@ export interface KernelReconcilerOptions {
   readonly onObserved: (observation: Observation) => void;
   /** Called after each successful pass, including retries. `isNewTable`: the pass replaced the nft tables. */
   readonly onReconciled: (plan: NetworkPlan, isNewTable: boolean) => void;
+  /** Whether a container is being set up with this veth. It is not in the plan yet, and must not be removed. */
+  readonly isBeingCreated: (device: string) => boolean;
   readonly fastPath: FastPath;
   readonly encryption: Pick<NetworkEncryption, 'apply' | 'port'>;
   readonly monotonicMs: () => number;
@@ -102,6 +104,11 @@ export class KernelReconciler {
     this.#change((cache) => cache.forgetDevices(names));
   }
 
+  /** Whether a device exists, as far as this process knows. */
+  hasDevice(name: string): boolean {
+    return this.#observed?.objects.has(`link ${name}`) === true;
+  }
+
   /** Stops reconciling and waits for the running pass. */
   async close(): Promise<void> {
     clearTimeout(this.#timer);
@@ -147,7 +154,9 @@ export class KernelReconciler {
       enableReceiveBatching(ops.additions, logger);
       const isNewTable = (await this.#nft.apply(plan)) === 'replaced';
       await this.#firewalls.apply(plan);
-      failures.push(...(await this.#kernel.apply(ops.removals)));
+      failures.push(
+        ...(await this.#kernel.apply(ops.removals.filter(({ object }) => !this.#isNewVeth(object)))),
+      );
       void fastPath.attach(ops.additions);
       if (ops.lostVeths.length > 0) {
         logger.error({ devices: ops.lostVeths }, 'container interfaces are missing');
@@ -159,9 +168,7 @@ export class KernelReconciler {
       ];
       // Ignore failures on devices that were deleted in the meantime.
       this.forgetDevices(vanishedVeths(failures, observed));
-      const real = failures.filter(
-        (failure) => failure.device === undefined || observed.objects.has(`link ${failure.device}`),
-      );
+      const real = failures.filter(({ device }) => device === undefined || this.hasDevice(device));
       if (real.length > 0) {
         throw failureOf(real);
       }
@@ -187,6 +194,13 @@ export class KernelReconciler {
       fastPath.invalidateFlows();
       this.stats.passes += 1;
     }
+  }
+
+  /** Whether a device that a pass has found to be stray belongs to a container by now, or is about to. */
+  #isNewVeth(object: KernelObject): boolean {
+    return (
+      object.kind === 'link' && (this.hasDevice(object.name) || this.#options.isBeingCreated(object.name))
+    );
   }
 
   async #observe(plan: NetworkPlan): Promise<KernelCache> {
