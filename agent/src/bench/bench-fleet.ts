@@ -28,6 +28,13 @@ import { MANAGERS, nodeAddress, stackSource, type FleetShape } from './fleet-sha
 const AGENTS_PER_PROCESS = 125;
 /** Real agents have their own hosts, so they yield to the managers. At a lower priority, they would stall until their heartbeats end. */
 const AGENT_NICE = 5;
+/** With V8's default growth, the garbage of 500 proxies would not fit into the machine. */
+const AGENT_FLAGS = [
+  '--no-warnings',
+  '--max-old-space-size=8192',
+  '--heap-growing-percent=20',
+  SEMI_SPACE_FLAG.replace(/\d+/, '64'),
+];
 const PARALLEL_REQUESTS = 4;
 const PROXY_LABEL = 'edge';
 
@@ -59,9 +66,8 @@ export class BenchFleet {
 
   constructor(options: FleetOptions) {
     this.#options = options;
-    const execArgv = ['--no-warnings', '--max-old-space-size=8192', SEMI_SPACE_FLAG.replace(/\d+/, '64')];
     this.#children = Array.from({ length: Math.ceil(options.shape.nodes / AGENTS_PER_PROCESS) }, () =>
-      fork(new URL('agent-process.ts', import.meta.url), { execArgv }),
+      fork(new URL('agent-process.ts', import.meta.url), { execArgv: AGENT_FLAGS }),
     );
     this.#children.forEach(({ pid = 0 }) => setPriority(pid, AGENT_NICE));
     this.processes = this.#children.map((child) => remoteOf(child));

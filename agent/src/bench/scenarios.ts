@@ -218,7 +218,7 @@ export class Scenarios {
     return (
       `${String(assigned)} agents connected, ${String(current)} tasks up to date, ` +
       `${String(this.#fleet.falseTimeouts.size)} false timeouts; ` +
-      `managers ${managers.join(', ')} MB, agents ${String(agents)} MB`
+      `managers ${managers.join(', ')} MB, agents ${String(agents)} MB with a lag of up to ${(this.#lagMs / 1000).toFixed(0)} s`
     );
   }
 }
