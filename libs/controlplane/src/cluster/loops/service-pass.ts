@@ -125,7 +125,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const reapAtMs = reapTasks(tx, remaining, current);
   removeServiceIfEmpty(tx, current);
   context.taskCount += remaining.length + plan.stop.length;
-  const isWaiting = error !== undefined || hold !== undefined || quotaRetryAtMs !== undefined;
+  const isWaiting = [error, hold, quotaRetryAtMs].some((cause) => cause !== undefined);
   const settled = isWaiting ? undefined : settledStateOf(service, plan, remaining);
   work.recordServicePass(serviceId, settled, plan.growth);
   const serviceAtMs = earliest(handoverWakeAtMs(service, tx.nowMs), quotaRetryAtMs, schedule.wakeAtMs);

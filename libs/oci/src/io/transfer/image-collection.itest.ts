@@ -91,7 +91,7 @@ test.each([
 
 test('keeps an image intact that is removed while it gets another name', async () => {
   const { id, manifestDigest } = store.get(await load('abc'));
-  const flush = Promise.withResolvers<void>();
+  const flush: PromiseWithResolvers<void> = Promise.withResolvers();
   vi.spyOn(store.layers, 'flush').mockReturnValueOnce(flush.promise);
   const added = store.add({
     manifestDigest,
