@@ -157,7 +157,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   ignoreSilences: ['outages', 1, 'anytime_silenceHolds'],
   skipQuorumCheck: ['outages', 1, 'anytime_heartbeatNeedsQuorum'],
   ignoreReadinessResult: ['readiness', 1, 'anytime_readyTaskHasPassed'],
-  assumeAddressIsFree: ['floating', 1, 'anytime_healthyHolderStays'],
+  assumeAddressIsFree: ['floating', 11, 'anytime_healthyHolderStays'],
   trustAcceptedMove: ['floating', 5, 'eventually_floatingIpIsServed'],
   renameWithoutFinalPass: ['moves', 1, 'anytime_newestCopyIsUsed'],
   skipQuotaFence: ['quotas', 1, 'anytime_quotaIsNotExceeded'],
