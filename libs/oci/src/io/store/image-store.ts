@@ -59,9 +59,13 @@ export interface StoredImage {
 /** A full reference to assign to an image. */
 export type ImageName = Omit<ReferenceTarget, 'imageId'> & { readonly name: string };
 
+export function blobsOf({ id, manifestDigest, manifest }: StoredImage): readonly Digest[] {
+  return [manifestDigest, id, ...manifest.layers.map(({ digest }) => digest)];
+}
+
 /** Returns the digests of an image's blobs, and the chain IDs of its layers. */
-export function contentOf({ id, manifestDigest, manifest, config }: StoredImage): readonly Digest[] {
-  return [id, manifestDigest, ...manifest.layers.map(({ digest }) => digest), ...chainIds(config.diffIds)];
+export function contentOf(image: StoredImage): readonly Digest[] {
+  return [...blobsOf(image), ...chainIds(image.config.diffIds)];
 }
 
 /** The images of one host, with their references and unpacked layers. */
@@ -385,10 +389,7 @@ export class ImageStore {
     const blobs = new Set<Digest>([...this.#pins.keys(), ...this.#cached()]);
     const chains = new Set<Digest>(blobs);
     for (const image of this.#images.values()) {
-      blobs.add(image.id).add(image.manifestDigest);
-      for (const layer of image.manifest.layers) {
-        blobs.add(layer.digest);
-      }
+      blobsOf(image).forEach((digest) => blobs.add(digest));
       for (const chainId of chainIds(image.config.diffIds)) {
         chains.add(chainId);
       }

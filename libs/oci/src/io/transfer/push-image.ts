@@ -19,7 +19,7 @@ import {
 } from '../../core/reference.ts';
 import type { BlobUpload, RegistryClient } from '../registry/registry-client.ts';
 import { convertLayer } from '../store/convert-layer.ts';
-import type { ImageStore, StoredImage } from '../store/image-store.ts';
+import { blobsOf, type ImageStore, type StoredImage } from '../store/image-store.ts';
 import type { PullProgress } from './pull-image.ts';
 import { retryTransfer } from './retry-transfer.ts';
 
@@ -61,9 +61,7 @@ export async function pushImage(
       (name) => name.endsWith(`@${image.manifestDigest}`) && store.reference(name)?.pushFormat === undefined,
     );
   const format = pushFormat ?? (isPublished ? { compression: 'none' } : {});
-  const pins = [
-    store.pin([image.id, image.manifestDigest, ...image.manifest.layers.map(({ digest }) => digest)]),
-  ];
+  const pins = [store.pin(blobsOf(image))];
   try {
     // Not retried, so that an unreachable registry is reported at once.
     const hasConfig = await client.hasBlob(config.digest, signal);

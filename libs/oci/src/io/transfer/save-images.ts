@@ -4,7 +4,7 @@ import { blobPathInLayout } from '../../core/layout-name.ts';
 import { MEDIA_TYPES } from '../../core/media-types.ts';
 import { familiarReference, parseReferenceParts } from '../../core/reference.ts';
 import { encodeTarHeader, tarEnd, tarPadding } from '../../core/tar-writer.ts';
-import type { ImageStore, StoredImage } from '../store/image-store.ts';
+import { blobsOf, type ImageStore, type StoredImage } from '../store/image-store.ts';
 
 /** An image to save, with the full references to record for it. */
 export interface SavedImage {
@@ -34,10 +34,6 @@ async function* archive(store: ImageStore, images: readonly SavedImage[]): Async
   } finally {
     release();
   }
-}
-
-function blobsOf(image: StoredImage): Digest[] {
-  return [image.manifestDigest, image.id, ...image.manifest.layers.map((layer) => layer.digest)];
 }
 
 function* document(path: string, text: string): Generator<Uint8Array> {
