@@ -24,12 +24,7 @@ import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertAccessEntries, countAccessEntries } from '../routes/access-entries.ts';
 import { basicAuthUsersOf } from '../routes/basic-auth-users.ts';
 import { TAKEOVER_LABEL, mayTakeFrom, servicesSharing } from '../routes/domain-handover.ts';
-import {
-  listedRouteOwnersOf,
-  listedRoutesOf,
-  routeOwnersOf,
-  type StoredRouteOwner,
-} from '../routes/route-owners.ts';
+import { listedRouteOwnersOf, routeOwnersOf, type StoredRouteOwner } from '../routes/route-owners.ts';
 import { filterDomains } from '../routes/served-routes.ts';
 import { specsHoldingPorts } from '../tasks/good-revision.ts';
 import { invalidField } from './env.ts';
@@ -192,7 +187,7 @@ export function assertDomainsFree(
     throw domainConflict(conflict);
   }
   if (isStackDeploy !== true && !isDeepEqual(routes, current && routesOf(current.spec))) {
-    assertClusterLimits([...listedRoutesOf(tx, ownId), ...own.routes]);
+    assertClusterLimits([...listedRouteOwnersOf(tx).filter(({ id }) => id !== ownId), own]);
   }
 }
 
@@ -227,11 +222,12 @@ export function assertStackDomains(tx: ReadTx, stack: string, leaving: readonly 
     throw domainConflict(conflict, `service ${conflict.owner.service?.spec.name ?? ''}: `);
   }
   if (owners.length > 0) {
-    assertClusterLimits(listedRoutesOf(tx));
+    assertClusterLimits(listedRouteOwnersOf(tx));
   }
 }
 
-function assertClusterLimits(routes: readonly Route[]): void {
+function assertClusterLimits(owners: readonly StoredRouteOwner[]): void {
+  const routes = owners.flatMap((owner) => owner.routes);
   const domainCount = routes.reduce(
     (sum, { domains, redirectFrom }) => sum + domains.length + redirectFrom.length,
     0,

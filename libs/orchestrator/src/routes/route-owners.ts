@@ -3,7 +3,6 @@ import {
   consoleRouteOf,
   proxySettingsOf,
   routesOf,
-  type Route,
   type RouteOwner,
   type Service,
 } from '@skep/model';
@@ -46,15 +45,4 @@ export function listedRouteOwnersOf(
       owner.service === undefined ? owner : { ...owner, routes: routesOf(owner.service.spec) },
     )
     .filter(({ routes }) => routes.length > 0);
-}
-
-/** Returns the routes of {@link listedRouteOwnersOf}, except those of one owner, without the work of ranking them. */
-export function listedRoutesOf(tx: Pick<ReadTx, 'cluster' | 'find'>, exceptId?: string): Route[] {
-  const routes = routeOwnersOf(tx, []).flatMap((owner) => (owner.id === exceptId ? [] : owner.routes));
-  for (const service of tx.find('service', 'hasRoutes')) {
-    if (service.id !== exceptId && servedRoutesOf(service).length > 0) {
-      routes.push(...routesOf(service.spec));
-    }
-  }
-  return routes;
 }

@@ -1,3 +1,4 @@
+import { memoizeByObject } from '@skep/kernel';
 import {
   claimedDomainsOf,
   formatDomain,
@@ -90,8 +91,12 @@ export function servedRoutesOf(service: Source): readonly ServedRoute[] {
   return routes;
 }
 
+const rankedOf = memoizeByObject((service: Source) => ({ ranks: rankDomains(service) }));
+
 /** Returns `RouteOwner.ranks`. A listed domain precedes a retained one, then a ceded one, then an incoming one. */
-export function domainRanksOf(service: Source): Record<string, number> | undefined {
+export const domainRanksOf = (service: Source): Record<string, number> | undefined => rankedOf(service).ranks;
+
+function rankDomains(service: Source): Record<string, number> | undefined {
   const { spec, lastGood, handover } = service;
   if ((lastGood ?? handover) === undefined) {
     return undefined;
