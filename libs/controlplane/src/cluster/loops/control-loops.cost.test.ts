@@ -16,6 +16,7 @@ import { describe, expect, test, vi } from 'vitest';
 
 import { withAdmission } from '../../consensus/state/state-access.ts';
 import { REBUILD_STEP } from './control-loops.ts';
+import { setUp } from './testing/cluster-helpers.ts';
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 
 const SETTLE_MS = 20_000;
@@ -69,8 +70,7 @@ function clusterOf(size: number): MiniCluster {
     const routed = aSpec(`site${String(index)}`, 1, { labels: { 'skep.domain': `${project}.example.com` } });
     command(cluster, (tx) => createService(tx, routed, cluster));
   }
-  const task = { container: { image: 'good:1' }, placement: { maxReplicasPerNode: 20 } };
-  const big = aSpec('big', 10 * size, { task, labels: { [START_AFTER_LABEL]: 'site0' } });
+  const big = aSpec('big', 10 * size, { labels: { [START_AFTER_LABEL]: 'site0' } });
   command(cluster, (tx) => createService(tx, big, cluster));
   cluster.pass(SWEEP_MS);
   expect(
@@ -158,6 +158,22 @@ describe('the work of the leader', () => {
     const [small, large] = await readsOf(operation);
     expect(large.total).toBeLessThan(3.3 * small.total);
   });
+});
+
+test('with a per-node limit, the restart of a replica does not examine the others', async () => {
+  const readsWith = async (replicas: number): Promise<number> => {
+    const cluster = setUp(replicas);
+    const task = { container: { image: 'good:1' }, placement: { maxReplicasPerNode: 1 } };
+    const { id } = cluster.run((tx) => createService(tx, aSpec('big', replicas, { task }), cluster));
+    cluster.pass(SETTLE_MS);
+    const { total } = await countReads(() => {
+      failReplica(cluster, 2);
+      cluster.pass(SETTLE_MS);
+    });
+    expect(cluster.running(id)).toHaveLength(replicas);
+    return total;
+  };
+  expect(await readsWith(16)).toBe(await readsWith(4));
 });
 
 test('a new leader reads many tasks in steps, and runs no pass until it has read all', () => {

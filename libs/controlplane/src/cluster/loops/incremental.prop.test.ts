@@ -20,17 +20,19 @@ import { WorkQueue } from './work-queue.ts';
 const SEEDS = Number(process.env['SEEDS'] ?? testSize({ gate: 4, soak: 300 }));
 /** In these runs, an old task starts after its update has begun. */
 const REGRESSION_SEEDS = [8, 244];
+/** In this run, the order becomes stop-first while a replacement starts. */
+const STOP_FIRST_SEED = 211;
 /** The loops have repeated two rejected passes after this time. */
 const BACKOFF_MS = 100;
 const NAMES = ['db', 'web'];
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 
 /** Returns what a new leader would write, apart from the placement of waiting tasks. */
-function planInFull(cluster: MiniCluster, exceptIds: readonly string[] = []): Planned<unknown>['actions'] {
+function planInFull(cluster: MiniCluster, exceptId = ''): Planned<unknown>['actions'] {
   const work = new WorkQueue();
   work.rebuild(cluster.view);
   work.isRetryDue = false;
-  exceptIds.forEach((id) => work.services.delete(id));
+  work.services.delete(exceptId);
   const context = { work, createMax: 1000, wakeTimes: new WakeTimes(), allocator: new AddressAllocator() };
   return cluster.store.plan(
     (tx) => runPass(tx, { ...context, newId: cluster.newId, onProblem: () => undefined }),
@@ -38,21 +40,29 @@ function planInFull(cluster: MiniCluster, exceptIds: readonly string[] = []): Pl
   ).actions;
 }
 
-/**
- * Until a release has started, it polls its dependency, so its next step may still be due. No pass follows the
- * intermediate states of a task that is starting, although a change to stop-first can make one of them matter.
- */
+/** Until a release has started, it polls its dependency, so its next step may still be due. */
 function missedActions(cluster: MiniCluster): Planned<unknown>['actions'] {
   const { id = '', specVersion } = cluster.view.byName('service', 'web') ?? {};
   const isWaiting = !cluster.running(id).some((task) => task.specVersion === specVersion);
-  const starting = cluster.view
-    .list('task')
-    .filter(({ desiredState, status }) => desiredState === 'running' && status.state === 'ready');
-  const stopFirstIds = starting
-    .map(({ serviceId }) => serviceId)
-    .filter((each) => cluster.view.get('service', each)?.spec.update?.order === 'stop-first');
-  return planInFull(cluster, [...(isWaiting ? [id] : []), ...stopFirstIds]);
+  return planInFull(cluster, isWaiting ? id : undefined);
 }
+
+/**
+ * No pass follows the intermediate states of a start. If the order becomes stop-first while a replacement starts, a full
+ * pass would stop the old task a moment before the next incremental one does.
+ */
+const isStopFirstPending = ({ view }: MiniCluster): boolean =>
+  view
+    .list('task')
+    .some(
+      (task) =>
+        task.desiredState === 'running' &&
+        task.status.state === 'ready' &&
+        view.get('service', task.serviceId)?.spec.update?.order === 'stop-first' &&
+        view
+          .tasksBySlot(task.serviceId, task.slot)
+          .some((old) => old.specVersion < task.specVersion && old.desiredState === 'running'),
+    );
 
 const describeTasks = (tasks: readonly Task[]): string[] =>
   tasks.map(({ slot, specVersion, desiredState }) => [slot, specVersion, desiredState].join(' ')).sort();
@@ -136,7 +146,7 @@ const runsOf = (variant: Variant, list: readonly number[]) => list.map((seed) =>
 test.each([
   ...runsOf('replicated', [...new Set([...seeds, ...REGRESSION_SEEDS])]),
   ...runsOf('global', seeds),
-  ...runsOf('limited per node', seeds),
+  ...runsOf('limited per node', [...new Set([...seeds, STOP_FIRST_SEED])]),
 ])('incremental passes leave nothing for a full pass to do: %s, seed %i', (variant, seed) => {
   const prng = new Prng(seed);
   const cluster = new MiniCluster(seed, { createMax: prng.pick([2, 200]) });
@@ -159,6 +169,10 @@ test.each([
     cluster.pass(prng.pick([0, 25, 70, 600, 1500, 6000]));
     cluster.passesToReject = 0;
     cluster.pass(isRejecting ? BACKOFF_MS : 0);
+    if (variant === 'limited per node' && isStopFirstPending(cluster)) {
+      cluster.until(() => !isStopFirstPending(cluster));
+      cluster.pass(0);
+    }
     expect(missedActions(cluster), `step ${String(step)}`).toEqual([]);
   }
 });
