@@ -192,7 +192,7 @@ test('a detached view keeps the state of its creation', () => {
     new Set(tx.list('service')),
   ];
   fc.assert(
-    fc.property(fc.array(Step, { maxLength: 80 }), fc.integer({ min: 3, max: 19 }), (steps, interval) => {
+    fc.property(fc.array(Step, { maxLength: 80 }), fc.integer({ min: 1, max: 19 }), (steps, interval) => {
       const store = new Store();
       const views: { view: ReadTx; expected: unknown }[] = [];
       run(steps, [store], (logIndex) => {
