@@ -1,10 +1,13 @@
 import { decode } from 'cborg';
 
+import { SharingTokenizer } from './cbor-tokenizer.ts';
 import { CborWriter } from './cbor-writer.ts';
 import { SwarmError, errorMessage } from './errors.ts';
 
 /** Maximum nesting depth that {@link decodeCbor} accepts, as a guard against malicious frames. */
 const DEPTH_MAX = 64;
+
+const OPTIONS = { rejectDuplicateMapKeys: true, allowUndefined: false, allowBigInt: true } as const;
 
 let writer: CborWriter | undefined;
 
@@ -24,22 +27,17 @@ export function encodeCbor(value: unknown): Uint8Array {
 export function decodeCbor(bytes: Uint8Array): unknown {
   let value: unknown;
   try {
-    value = decode(bytes, { rejectDuplicateMapKeys: true, allowUndefined: false });
+    // A slice of a `Buffer` would not be a copy.
+    const data = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    value = decode(data, { ...OPTIONS, tokenizer: new SharingTokenizer(data, OPTIONS) });
   } catch (error) {
     throw new SwarmError('data_loss', `invalid CBOR: ${errorMessage(error)}`, { cause: error });
   }
   return compact(value, DEPTH_MAX);
 }
 
-/**
- * Checks the depth, and shrinks the value, which may be stored for long. The decoder's arrays have space for 17 items, and
- * its short strings are chains of single characters.
- */
+/** Checks the depth, and shrinks the value, which may be stored for long. The decoder's arrays have space for 17 items. */
 function compact(value: unknown, depthLeft: number): unknown {
-  if (typeof value === 'string') {
-    // Returns the same text as one flat string.
-    return value.toWellFormed();
-  }
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) {
     return value;
   }
