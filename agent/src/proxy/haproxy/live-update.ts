@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 
+import { pemOf } from '../plan/certificate-list.ts';
 import { CERTIFICATE_LIST_FILE } from '../plan/haproxy-config.ts';
 import { MAP_FILE } from '../plan/http-rules.ts';
 import type { PlannedProxy, ProxyPlan } from '../plan/proxy-plan.ts';
@@ -32,7 +33,7 @@ const addressOf = (definition = ''): string => definition.replace(/:.*/, '');
 export async function updateLive(
   api: RuntimeApi,
   before: ProxyPlan,
-  { plan, lists, pems, lostAddresses }: PlannedProxy,
+  { plan, lists, bundles, lostAddresses }: PlannedProxy,
   lost: LostServers,
 ): Promise<string[]> {
   const [had, wanted] = [serversOf(before), serversOf(plan)];
@@ -48,11 +49,11 @@ export async function updateLive(
       }
     }
   }
-  for (const [host, pem] of pems) {
+  for (const [host, bundle] of bundles) {
     if (!Object.hasOwn(before.certificates, host)) {
-      await addCertificate(api, host, pem);
+      await addCertificate(api, host, pemOf(bundle));
     } else if (before.certificates[host] !== plan.certificates[host]) {
-      await setCertificate(api, host, pem);
+      await setCertificate(api, host, pemOf(bundle));
     }
   }
   if (!isDeepStrictEqual(before.map, plan.map)) {
@@ -65,7 +66,7 @@ export async function updateLive(
       lost.add(server);
     }
   }
-  for (const host of Object.keys(before.certificates).filter((each) => !pems.has(each))) {
+  for (const host of Object.keys(before.certificates).filter((each) => !bundles.has(each))) {
     await api.expect(/deleted/, `del ssl crt-list ${CERTIFICATE_LIST_FILE} ${certificateFile(host)}`);
     await api.expect(/deleted/, `del ssl cert ${certificateFile(host)}`);
   }

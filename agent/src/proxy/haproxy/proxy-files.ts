@@ -7,6 +7,7 @@ import { tryParseJson } from '@skep/kernel';
 
 import type { ServiceUser } from '../../process/service-user.ts';
 import { renderBackends } from '../plan/backend-sections.ts';
+import { digestOf, pemOf } from '../plan/certificate-list.ts';
 import { section } from '../plan/config-section.ts';
 import { CERTIFICATE_LIST_FILE, SOCKET_DIRECTORY } from '../plan/haproxy-config.ts';
 import { MAP_FILE } from '../plan/http-rules.ts';
@@ -62,17 +63,17 @@ export class ProxyFiles {
   }
 
   write(
-    { plan, lists, pems }: PlannedProxy,
+    { plan, lists, bundles }: PlannedProxy,
     { user, caPem }: { readonly user: ServiceUser; readonly caPem: string },
   ): void {
     const isFirst = this.#written.size === 0;
     if (isFirst) {
       this.#createDirectories(user);
     }
-    const hosts = [...pems.keys()].map((host) => ({ host, file: certificateFile(host) }));
+    const hosts = [...bundles].map(([host, bundle]) => ({ host, bundle, file: certificateFile(host) }));
     const list = hosts.map(({ host, file }) => `${file} ${host}\n`).join('');
     const isListChanged = this.#written.get(CERTIFICATE_LIST_FILE) !== list;
-    hosts.forEach(({ host, file }) => this.#put(file, pems.get(host) ?? ''));
+    hosts.forEach(({ bundle, file }) => this.#put(file, digestOf(bundle), () => pemOf(bundle)));
     this.#put(CERTIFICATE_LIST_FILE, list);
     this.#put(CA_FILE, caPem);
     this.#put(SCRIPT_FILE, SCRIPT);

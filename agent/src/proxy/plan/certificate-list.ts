@@ -1,3 +1,5 @@
+import { hash } from 'node:crypto';
+
 import { certificateChooser, terminatesTls } from '@skep/model';
 import type { WireCertificate } from '@skep/wire';
 
@@ -32,4 +34,18 @@ export function certificateEntries(
       (host) => [grpcHosts.has(host) ? `[alpn ${HTTP2_FIRST}] ${host}` : host, choose(host)] as const,
     ),
   ].flatMap(([filter, certificate]) => (certificate === undefined ? [] : [[filter, certificate] as const]));
+}
+
+/** Returns the chain and the key. It keeps only the lines of PEM, because an empty line would end the payload of a runtime command. */
+export function pemOf({ bundle: { chainPem, keyPem } }: WireCertificate): string {
+  const lines = `${chainPem}\n${keyPem}`.split(/\r?\n/);
+  return `${lines.filter((line) => /^([A-Za-z0-9+/=]+|-----[A-Z ]+-----)$/.test(line)).join('\n')}\n`;
+}
+
+const digests = new WeakMap<WireCertificate, string>();
+
+export function digestOf(certificate: WireCertificate): string {
+  const digest = digests.get(certificate) ?? hash('sha256', pemOf(certificate)).slice(0, 16);
+  digests.set(certificate, digest);
+  return digest;
 }

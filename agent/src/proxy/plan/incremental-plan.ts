@@ -112,7 +112,7 @@ export class IncrementalPlan {
         ? this.#advanceRoutes(change)
         : {
             before: { ...plan, certificates: {} },
-            after: { ...this.#planned, plan: { ...plan, certificates: {} }, pems: new Map<string, string>() },
+            after: { ...this.#planned, plan: { ...plan, certificates: {} }, bundles: new Map() },
           };
     if (step === undefined) {
       return undefined;
@@ -140,7 +140,7 @@ export class IncrementalPlan {
     if (before === undefined || after === undefined || certified.some(isShared)) {
       return undefined;
     }
-    const { plan, pems } = this.#planned;
+    const { plan, bundles } = this.#planned;
     // Only the services with `tasks` get new servers, so no other may gain or lose a backend.
     const othersOf = ({ backends }: PlannedProxy): string =>
       backends
@@ -156,8 +156,8 @@ export class IncrementalPlan {
     const map = isSameMap ? plan.map : [...plan.map.filter((line) => !removed.has(line)), ...after.plan.map];
     replaceEntries(plan.slots.byRoute, before.plan.slots.byRoute, after.plan.slots.byRoute);
     replaceEntries(plan.certificates, before.plan.certificates, after.plan.certificates);
-    before.pems.forEach((_pem, filter) => pems.delete(filter));
-    after.pems.forEach((pem, filter) => pems.set(filter, pem));
+    before.bundles.forEach((_bundle, filter) => bundles.delete(filter));
+    after.bundles.forEach((bundle, filter) => bundles.set(filter, bundle));
     before.backends.forEach(({ route }) => this.#backends.delete(route.owner.id));
     Map.groupBy(after.backends, ({ route }) => route.owner.id).forEach((all, id) =>
       this.#backends.set(id, all),
@@ -189,7 +189,7 @@ export class IncrementalPlan {
       this.#listeners,
       this.#planned.plan,
     );
-    planned.pems.delete(DEFAULT_FILTER);
+    planned.bundles.delete(DEFAULT_FILTER);
     Reflect.deleteProperty(planned.plan.certificates, DEFAULT_FILTER);
     // Services share access lists and pages.
     const hasLists = lineCountOf(planned.lists) > lineCountOf(new AccessLists(new Map()));

@@ -1,5 +1,3 @@
-import { hash } from 'node:crypto';
-
 import { domainClaimsOf, routeIdOf } from '@skep/model';
 import type { WireCertificate } from '@skep/wire';
 
@@ -14,7 +12,7 @@ import {
   type SlotRequest,
 } from './backend-slots.ts';
 import { headerReserveOf, type HeaderReserve } from './buffers.ts';
-import { certificateEntries } from './certificate-list.ts';
+import { certificateEntries, digestOf } from './certificate-list.ts';
 import { renderFrontends } from './haproxy-config.ts';
 import { healthEntries } from './health-check.ts';
 import { callerEntries, withPermittedAuth } from './project-access.ts';
@@ -52,8 +50,8 @@ export interface PlannedProxy {
   /** The addresses of tasks whose node is not ready. Their connections would never end. */
   readonly lostAddresses: ReadonlySet<string>;
   readonly backends: readonly Backend[];
-  /** Each host's chain and key, by its filter; see `certificateEntries`. */
-  readonly pems: Map<string, string>;
+  /** Each host's certificate, by its filter; see `certificateEntries`. */
+  readonly bundles: Map<string, WireCertificate>;
 }
 
 /** Plans the proxy. Routes keep the backends that they have in `running`, unless it has too few spare ones. */
@@ -74,10 +72,7 @@ export function planProxy(
   }));
   const extended = running && extendSlots(running.slots, requests);
   const slots = extended ?? newSlots(requests);
-  const served =
-    listeners.https === undefined
-      ? []
-      : certificateEntries(claims, assignment).map(([filter, each]) => [filter, pemOf(each)] as const);
+  const served = listeners.https === undefined ? [] : certificateEntries(claims, assignment);
   const hasPassthrough = listeners.https !== undefined && requests.some(({ mode }) => mode === 'tcp');
   const bindsPassthrough = running === undefined ? hasPassthrough : running.passthrough === 'bound';
   const reserve = headerReserveOf(
@@ -111,11 +106,11 @@ export function planProxy(
         ...callerEntries(claims, slots.byRoute, projects),
         ...healthEntries(settings),
       ],
-      certificates: Object.fromEntries(served.map(([host, { digest }]) => [host, digest])),
+      certificates: Object.fromEntries(served.map(([host, each]) => [host, digestOf(each)])),
     },
     lostAddresses: finder.lostAddressesOf(assignment.endpoints),
     backends,
-    pems: new Map(served.map(([host, { pem }]) => [host, pem])),
+    bundles: new Map(served),
   };
 }
 
@@ -132,24 +127,4 @@ function backendsOf(claim: ServedClaim): [id: string, ServedClaim & { readonly r
 /** Whether a plan is live, but should get a reload soon. */
 export function wantsReload({ slots, passthrough, reserve }: ProxyPlan): boolean {
   return passthrough === 'steered' || reserve === 'growing' || hasFewSpares(slots);
-}
-
-interface Pem {
-  readonly pem: string;
-  readonly digest: string;
-}
-
-const pems = new WeakMap<WireCertificate, Pem>();
-
-/** Keeps only the lines of PEM, because an empty line would end the payload of a runtime command. */
-function pemOf(certificate: WireCertificate): Pem {
-  let result = pems.get(certificate);
-  if (result === undefined) {
-    const { chainPem, keyPem } = certificate.bundle;
-    const lines = `${chainPem}\n${keyPem}`.split(/\r?\n/);
-    const pem = `${lines.filter((line) => /^([A-Za-z0-9+/=]+|-----[A-Z ]+-----)$/.test(line)).join('\n')}\n`;
-    result = { pem, digest: hash('sha256', pem).slice(0, 16) };
-    pems.set(certificate, result);
-  }
-  return result;
 }

@@ -1,9 +1,12 @@
+import { hash } from 'node:crypto';
+
 import { present } from '@skep/kernel';
 
 import { HaproxyProcess } from '../haproxy/haproxy-process.ts';
 import { ProxyFiles, certificateFile } from '../haproxy/proxy-files.ts';
 import { RuntimeApi } from '../haproxy/runtime-api.ts';
 import type { HaproxyPorts } from '../node-proxy.ts';
+import { pemOf } from '../plan/certificate-list.ts';
 import type { PlannedProxy } from '../plan/proxy-plan.ts';
 
 /** No file or socket is ever opened there. */
@@ -26,7 +29,7 @@ interface Server {
 /** An HAProxy in memory, without traffic. It keeps its servers, certificates and map, and counts what it is asked to do. */
 export class FakeHaproxy implements HaproxyPorts {
   readonly counts = { commands: 0, reloads: 0, fileWrites: 0 };
-  /** The certificates by file name. */
+  /** The hash of each certificate, by file name. */
   certificates = new Map<string, string>();
   /** The map, in pieces. */
   #map: string[] = [];
@@ -79,9 +82,11 @@ export class FakeHaproxy implements HaproxyPorts {
   }
 
   #load(): void {
-    const { plan, lists, pems } = present(this.#written, 'the configuration');
+    const { plan, lists, bundles } = present(this.#written, 'the configuration');
     this.counts.reloads += 1;
-    this.certificates = new Map([...pems].map(([host, pem]) => [certificateFile(host), pem]));
+    this.certificates = new Map(
+      [...bundles].map(([host, bundle]) => [certificateFile(host), hash('sha256', pemOf(bundle))]),
+    );
     this.#map = [...plan.map, ...lists.lines()];
     this.#servers = new Map(
       Object.entries(plan.servers).flatMap(([backend, servers]) =>
@@ -96,7 +101,7 @@ export class FakeHaproxy implements HaproxyPorts {
   #store(command: string, payload: string): void {
     const file = command.slice(command.lastIndexOf(' ') + 1);
     if (command.startsWith('set ssl cert')) {
-      this.certificates.set(file, payload);
+      this.certificates.set(file, hash('sha256', payload));
     } else if (command.startsWith('del ssl cert')) {
       this.certificates.delete(file);
     } else if (command.startsWith('prepare map')) {
