@@ -1,4 +1,4 @@
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createSecretKey, randomBytes, type KeyObject } from 'node:crypto';
 
 import { SwarmError } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
@@ -38,10 +38,11 @@ const LABEL_CHARS_MAX = 65_536;
  * is stored only in the Raft state. So auto-lock protects it, all managers share it, and it is part of every backup.
  */
 export class HistoryCipher {
-  readonly #key: Uint8Array;
+  /** With plain bytes as the key, Node.js takes four times as long per record. */
+  readonly #key: KeyObject;
 
   constructor(key: Uint8Array) {
-    this.#key = key;
+    this.#key = createSecretKey(key);
   }
 
   /** Returns the record or row with its sensitive fields encrypted. The node of an event stays readable for filtering. */
