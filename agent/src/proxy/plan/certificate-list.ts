@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 
+import { memoizeByObject } from '@skep/kernel';
 import { certificateChooser, terminatesTls } from '@skep/model';
 import type { WireCertificate } from '@skep/wire';
 
@@ -42,10 +43,6 @@ export function pemOf({ bundle: { chainPem, keyPem } }: WireCertificate): string
   return `${lines.filter((line) => /^([A-Za-z0-9+/=]+|-----[A-Z ]+-----)$/.test(line)).join('\n')}\n`;
 }
 
-const digests = new WeakMap<WireCertificate, string>();
-
-export function digestOf(certificate: WireCertificate): string {
-  const digest = digests.get(certificate) ?? hash('sha256', pemOf(certificate)).slice(0, 16);
-  digests.set(certificate, digest);
-  return digest;
-}
+export const digestOf = memoizeByObject((certificate: WireCertificate): string =>
+  hash('sha256', pemOf(certificate)).slice(0, 16),
+);
