@@ -1,8 +1,8 @@
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { readTextIfPresent, writeFileAtomically } from '@skep/io/fs';
+import { readTextIfPresent, removeTreeSync, writeFileAtomically } from '@skep/io/fs';
 import { tryParseJson } from '@skep/kernel';
 import { BuildRecord } from '@skep/model';
 
@@ -33,7 +33,7 @@ export class BuildStore {
       }
     }
     for (const name of names.filter((each) => !this.#records.has(each.replace(/\.(?:json|log)$/, '')))) {
-      rmSync(join(directory, name), { recursive: true, force: true });
+      removeTreeSync(join(directory, name));
     }
   }
 

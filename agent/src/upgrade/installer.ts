@@ -1,6 +1,7 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { removeTreeSync } from '@skep/io/fs';
 import { spawn } from '@skep/io/process';
 import { SwarmError, formatBytes, tryParseJson } from '@skep/kernel';
 import type { UpgradeMethod, UpgradePackage } from '@skep/model';
@@ -71,7 +72,7 @@ export class Installer {
       return;
     }
     const unpacked = unpackedDirectory(file);
-    rmSync(unpacked, { recursive: true, force: true });
+    removeTreeSync(unpacked);
     mkdirSync(unpacked, { recursive: true });
     await runOrThrow(
       ['tar', '--extract', '--file', file, '--directory', unpacked, '--strip-components=1'],
@@ -89,7 +90,7 @@ export class Installer {
       return false;
     }
     const directory = this.#resultDirectory;
-    rmSync(directory, { recursive: true, force: true });
+    removeTreeSync(directory);
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     // Record the order first, so that it runs at most once even after a crash.
     writeFileSync(join(directory, 'order.json'), JSON.stringify({ run: order.run, attempt: order.attempt }));

@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { sha256OfFile, syncFile } from '@skep/io/fs';
+import { removeTreeSync, sha256OfFile, syncFile } from '@skep/io/fs';
 import { defined, errorMessage, SwarmError } from '@skep/kernel';
 import type { UpgradeOrder, UpgradePackage, UpgradeReport } from '@skep/model';
 import type { RpcConnection } from '@skep/wire';
@@ -85,7 +85,7 @@ export class UpgradeFollower {
   #cleanUp(): void {
     this.#problem = undefined;
     if (this.#ports.installer.last()?.isRunning !== true) {
-      rmSync(this.#packages, { recursive: true, force: true });
+      removeTreeSync(this.#packages);
     }
   }
 

@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { createReadStream, readFileSync, renameSync, rmSync } from 'node:fs';
+import { createReadStream, lstatSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
@@ -75,6 +75,22 @@ export function isDiskFull(error: unknown): boolean {
   return isErrno(error, 'ENOSPC') || isErrno(error, 'EDQUOT');
 }
 
+const REMOVAL_PASSES_MAX = 1000;
+
+/**
+ * Removes a path and everything below it, if it exists. If another process deletes an entry meanwhile, `rmSync` returns
+ * without an error and leaves the rest. The asynchronous `rm` does not have this fault.
+ */
+export function removeTreeSync(path: string | Buffer): void {
+  for (let pass = 0; pass < REMOVAL_PASSES_MAX; pass += 1) {
+    rmSync(path, { recursive: true, force: true });
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) {
+      return;
+    }
+  }
+  throw new Error(`cannot remove ${path.toString()}: another process keeps changing it`);
+}
+
 /** Renames a path that is about to be deleted. On a full disk the rename can fail, and the path is deleted in place. */
 export function moveAside(path: string, aside: string): void {
   try {
@@ -83,6 +99,6 @@ export function moveAside(path: string, aside: string): void {
     if (!isDiskFull(error)) {
       throw error;
     }
-    rmSync(path, { recursive: true, force: true });
+    removeTreeSync(path);
   }
 }

@@ -1,18 +1,9 @@
-import {
-  closeSync,
-  constants,
-  openSync,
-  readFileSync,
-  rmSync,
-  rmdirSync,
-  unlinkSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, constants, openSync, readFileSync, rmdirSync, unlinkSync, writeSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { isErrno } from '@skep/io/fs';
+import { isErrno, removeTreeSync } from '@skep/io/fs';
 import { run } from '@skep/io/process';
 import { SwarmError, parseProcStat } from '@skep/kernel';
 
@@ -104,7 +95,7 @@ export function removeExitedContainer(
       }
     }
   }
-  rmSync(join(runtime.stateRoot, containerId), { recursive: true, force: true });
+  removeTreeSync(join(runtime.stateRoot, containerId));
   return true;
 }
 

@@ -4,7 +4,6 @@ import {
   lstatSync,
   mkdirSync,
   openSync,
-  rmSync,
   statSync,
   symlinkSync,
   unlinkSync,
@@ -12,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 
-import { isErrno } from '@skep/io/fs';
+import { isErrno, removeTreeSync } from '@skep/io/fs';
 import { INVARIANT_EXIT_CODE, SwarmError, errorMessage } from '@skep/kernel';
 
 import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
@@ -162,7 +161,7 @@ export class NetnsDirectory {
     for (const name of this.list()) {
       this.remove(name);
     }
-    rmSync(this.#directory, { recursive: true, force: true });
+    removeTreeSync(this.#directory);
   }
 
   list(): string[] {

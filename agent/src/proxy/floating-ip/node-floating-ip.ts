@@ -1,9 +1,10 @@
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Logger } from 'pino';
 import { z } from 'zod';
 
+import { removeTreeSync } from '@skep/io/fs';
 import { errorMessage, isDeepEqual, tryParseJson, type Timers } from '@skep/kernel';
 import type { MemberState } from '@skep/model/floating-ip';
 import { WireFloatingIp } from '@skep/wire';
@@ -236,7 +237,7 @@ export class NodeFloatingIp {
     const { runDir } = this.#options;
     const path = join(runDir, RECORD_FILE);
     if (membership === undefined) {
-      rmSync(runDir, { recursive: true, force: true });
+      removeTreeSync(runDir);
     } else {
       mkdirSync(runDir, { recursive: true, mode: 0o700 });
       writeFileSync(`${path}.new`, JSON.stringify(membership));

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { chmodSync, chownSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { readTextIfPresent } from '@skep/io/fs';
+import { readTextIfPresent, removeTreeSync } from '@skep/io/fs';
 import { tryParseJson } from '@skep/kernel';
 
 import type { ServiceUser } from '../../process/service-user.ts';
@@ -95,13 +95,13 @@ export class ProxyFiles {
   }
 
   removeAll(): void {
-    rmSync(this.directory, { recursive: true, force: true });
+    removeTreeSync(this.directory);
     this.#written.clear();
   }
 
   /** Grants access before a start. The user has new IDs if it was recreated, and could not replace the old sockets. */
   prepareStart(user: ServiceUser): void {
-    rmSync(join(this.directory, SOCKET_DIRECTORY), { recursive: true, force: true });
+    removeTreeSync(join(this.directory, SOCKET_DIRECTORY));
     this.#createDirectories(user);
   }
 

@@ -6,7 +6,6 @@ import {
   openSync,
   readSync,
   closeSync,
-  rmSync,
   statSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,6 +13,7 @@ import { basename, join } from 'node:path';
 import { Transform, type Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 
+import { removeTreeSync } from '@skep/io/fs';
 import { runChecked } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
@@ -65,7 +65,7 @@ export function packageFromInstallation(): PackageSource | undefined {
   let folder: string | undefined;
   const close = (): void => {
     if (folder !== undefined) {
-      rmSync(folder, { recursive: true, force: true });
+      removeTreeSync(folder);
     }
   };
   let packed: Promise<{ path: string; size: number }> | undefined;
@@ -108,7 +108,7 @@ export async function pack(
       { cause: error },
     );
   } finally {
-    rmSync(work, { recursive: true, force: true });
+    removeTreeSync(work);
   }
   return { path, size: statSync(path).size };
 }

@@ -1,9 +1,10 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { Duplex, Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { removeTreeSync } from '@skep/io/fs';
 import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
@@ -76,7 +77,7 @@ export class SshHost implements RemoteHost {
     );
     const cleanUp = (): void => {
       // Remove the directory first: ssh deletes its socket on exit, which would race with the removal.
-      rmSync(folder, { recursive: true, force: true });
+      removeTreeSync(folder);
       master.kill();
     };
     process.once('exit', cleanUp);

@@ -1,7 +1,8 @@
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { removeTreeSync } from '@skep/io/fs';
 import { runSync, spawn } from '@skep/io/process';
 import { pollUntil } from '@skep/io/timers';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
@@ -205,7 +206,7 @@ async function waitUntilExited(pid: number, timeoutMs = 10_000): Promise<void> {
 
 /** Deletes all files of a machine, including its containers and volumes. */
 export function deleteMachine(name: string): void {
-  rmSync(machineDirectory(name), { recursive: true, force: true });
+  removeTreeSync(machineDirectory(name));
 }
 
 /** @throws SwarmError `already_exists` if the machine exists. */

@@ -1,7 +1,8 @@
 // Worker thread for the file operations of builds. Calls are synchronous, because only this thread is confined.
-import { closeSync, openSync, rmSync, rmdirSync, unlinkSync, readFileSync } from 'node:fs';
+import { closeSync, openSync, rmdirSync, unlinkSync, readFileSync } from 'node:fs';
 
 import { IgnorePatterns } from '@skep/buildkit/patterns';
+import { removeTreeSync } from '@skep/io/fs';
 import { rawPath, readNames } from '@skep/io/raw-path';
 import { chrootThread } from '@skep/io/syscalls';
 import {
@@ -58,7 +59,7 @@ async function perform(job: FileJob): Promise<unknown> {
     case 'findLfsPointer':
       return finish(findLfsPointer({ ...job, root: '' }));
     case 'remove':
-      job.paths.toReversed().forEach((path) => rmSync(rawPath(`/${path}`), { recursive: true, force: true }));
+      job.paths.toReversed().forEach((path) => removeTreeSync(rawPath(`/${path}`)));
       return null;
     case 'filter':
       removeExcluded('', new IgnorePatterns(job.patterns));

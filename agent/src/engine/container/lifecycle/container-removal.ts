@@ -1,5 +1,6 @@
-import { rmSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+
+import { removeTreeSync } from '@skep/io/fs';
 
 import type { EngineContext } from '../../context/engine-context.ts';
 import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
@@ -86,7 +87,7 @@ export class ContainerRemoval {
 
   async #discard({ record }: ContainerEntry, removeVolumes: boolean): Promise<void> {
     const { root, files } = this.#context.paths.container(record.id);
-    rmSync(files, { recursive: true, force: true });
+    removeTreeSync(files);
     await this.#trash.put(root, `removed-${record.id}`);
     if (removeVolumes) {
       await removeAnonymousVolumes(this.#context, record);

@@ -6,12 +6,12 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
-  rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 
+import { removeTreeSync } from '@skep/io/fs';
 import { SwarmError, unwrap } from '@skep/kernel';
 import { toHostOwner, type IdMap } from '@skep/oci';
 
@@ -155,7 +155,7 @@ export function storeFiles(
       `a container can have at most ${String(FILES_MAX)} secrets and configs`,
     );
   }
-  rmSync(paths.files, { recursive: true, force: true });
+  removeTreeSync(paths.files);
   if (files.length === 0) {
     return [];
   }

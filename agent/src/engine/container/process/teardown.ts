@@ -1,5 +1,7 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+
+import { removeTreeSync } from '@skep/io/fs';
 
 import { cgroupsPathOf, findRuntime, type EngineContext } from '../../context/engine-context.ts';
 import { cgroupDirectories } from '../../runtime/cgroup-host.ts';
@@ -70,7 +72,7 @@ export async function removeBundle(context: EngineContext, entry: ContainerEntry
     unmount(paths.shm);
     unmount(paths.userNamespace);
     unmountImages(paths.bundle);
-    rmSync(paths.bundle, { recursive: true, force: true });
+    removeTreeSync(paths.bundle);
   });
 }
 

@@ -1,6 +1,7 @@
-import { closeSync, constants, mkdirSync, openSync, rmSync, statSync } from 'node:fs';
+import { closeSync, constants, mkdirSync, openSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
+import { removeTreeSync } from '@skep/io/fs';
 import { isSwarmError } from '@skep/kernel';
 
 import type { EngineContext } from '../../context/engine-context.ts';
@@ -89,7 +90,7 @@ export function mountChanges(paths: EnginePaths, record: ContainerRecord): strin
 export function mountOverlay({ lower, upper, work, merged, isVolatile }: Overlay): void {
   const data = `upperdir=${upper},workdir=${work},`;
   // A volatile mount leaves this marker, and the kernel rejects the next mount while it exists.
-  rmSync(join(work, 'work', 'incompat'), { recursive: true, force: true });
+  removeTreeSync(join(work, 'work', 'incompat'));
   if (isVolatile) {
     try {
       mountLayers(lower, merged, { data: `${data}volatile,`, flags: 0 });

@@ -1,10 +1,11 @@
-import { createReadStream, createWriteStream, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { createReadStream, createWriteStream, mkdtempSync, readFileSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
 import type { BuildView, QueryOf } from '@skep/contract';
+import { removeTreeSync } from '@skep/io/fs';
 import { SwarmError, defined, formatBytes } from '@skep/kernel';
 import type { BuildOptions } from '@skep/model';
 
@@ -50,7 +51,7 @@ export async function buildOnCluster(connection: Connection, build: ClusterBuild
     );
   }
   const scratch = mkdtempSync(join(tmpdir(), 'swarm-build-'));
-  const removeScratch = (): void => rmSync(scratch, { recursive: true, force: true });
+  const removeScratch = (): void => removeTreeSync(scratch);
   let context: BuildContext | undefined;
   try {
     const named = await packContexts(contexts, scratch);

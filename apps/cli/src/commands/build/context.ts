@@ -1,10 +1,11 @@
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
+import { removeTreeSync } from '@skep/io/fs';
 import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError, defined } from '@skep/kernel';
 
@@ -121,7 +122,7 @@ function packDockerfile(dockerfile: Buffer): Readable {
   writeFileSync(join(directory, 'Dockerfile'), dockerfile);
   const archive = packDirectory(directory);
   archive.once('close', () => {
-    rmSync(directory, { recursive: true, force: true });
+    removeTreeSync(directory);
   });
   return archive;
 }
@@ -140,7 +141,7 @@ export function withDockerfile(directory: string, dockerfile: string | Uint8Arra
   const names = [EXTERNAL_DOCKERFILE, IGNORE_FILE].map((name) => `./${name}`);
   const archive = packDirectory(directory, { overlay: { directory: overlay, names } });
   archive.once('close', () => {
-    rmSync(overlay, { recursive: true, force: true });
+    removeTreeSync(overlay);
   });
   return { archive, dockerfile: EXTERNAL_DOCKERFILE };
 }

@@ -1,8 +1,9 @@
-import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, mkdtempSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import type { DockerCertificateView } from '@skep/contract';
+import { removeTreeSync } from '@skep/io/fs';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -165,6 +166,6 @@ async function createContext(
     );
     print(name);
   } finally {
-    rmSync(certDirectory, { recursive: true, force: true });
+    removeTreeSync(certDirectory);
   }
 }

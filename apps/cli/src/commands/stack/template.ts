@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { isCancel, password as promptPassword, text as promptText } from '@clack/prompts';
 
 import { parseStack } from '@skep/compose';
+import { removeTreeSync } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 import {
   DOMAIN_VARIABLE,
@@ -82,7 +83,7 @@ export function templateBuilds(
     return { folder: '.', builds: [], builtNames: new Map() };
   }
   const folder = mkdtempSync(join(tmpdir(), 'swarm-template-'));
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  process.once('exit', () => removeTreeSync(folder));
   return { folder, builds: result.stack.builds, builtNames: result.stack.builtNames };
 }
 

@@ -11,7 +11,7 @@ import {
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { readTextIfPresent, sha256OfFile, syncFile } from '@skep/io/fs';
+import { readTextIfPresent, removeTreeSync, sha256OfFile, syncFile } from '@skep/io/fs';
 import { SwarmError, formatBytes, tryParseJson } from '@skep/kernel';
 import { UpgradePackage } from '@skep/model';
 
@@ -92,7 +92,7 @@ export class PackageStore {
   }
 
   clear(): void {
-    rmSync(this.#folder, { recursive: true, force: true });
+    removeTreeSync(this.#folder);
   }
 
   async #finish(path: string, { digest, sizeBytes }: PackagePart): Promise<UpgradePackage> {

@@ -17,7 +17,7 @@ import {
   writeSync,
   type Stats,
 } from 'node:fs';
-import { errnoOf } from '@skep/io/fs';
+import { errnoOf, removeTreeSync } from '@skep/io/fs';
 import { rawPath } from '@skep/io/raw-path';
 import { S_IFBLK, S_IFCHR, S_IFIFO, isMountPoint, makeNode, setXattr } from '@skep/io/syscalls';
 import { SwarmError, errorMessage, unwrap } from '@skep/kernel';
@@ -292,7 +292,7 @@ export class ArchiveExtractor implements TarSink {
       return true;
     }
     this.#assertNotMounted(path);
-    rmSync(rawPath(this.#absolute(path)), { recursive: true, force: true });
+    removeTreeSync(rawPath(this.#absolute(path)));
     this.#knownDirectories.clear();
     this.#knownDirectories.add('');
     for (const directory of this.#directoryTimes.keys()) {

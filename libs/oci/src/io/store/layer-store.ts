@@ -4,7 +4,7 @@ import { mkdir, open, readFile, readdir, rename, rm, type FileHandle } from 'nod
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { Mutex, limitConcurrency } from '@skep/io/concurrency';
-import { moveAside, syncDirectory, writeFileAtomically } from '@skep/io/fs';
+import { moveAside, removeTreeSync, syncDirectory, writeFileAtomically } from '@skep/io/fs';
 import { syncFilesystem } from '@skep/io/syscalls';
 import { SwarmError, defined } from '@skep/kernel';
 import { z } from 'zod';
@@ -192,7 +192,7 @@ export class LayerStore {
     let layer = this.#layers.get(chainId);
     if (layer === undefined) {
       layer = { id: this.#newLayerId(chainId), chainId, diffId: diffIds.at(-1) ?? '', parent, sizeBytes };
-      rmSync(this.directory(layer), { recursive: true, force: true });
+      removeTreeSync(this.directory(layer));
       renameSync(directory, this.directory(layer));
       this.#layers.set(chainId, layer);
     }
