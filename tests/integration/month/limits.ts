@@ -50,7 +50,7 @@ const ALLOWANCES: readonly Allowance[] = [
   [/^data\/volumes\/\.transfers, files/, 2, 'empty directories of the first backup'],
   [/^data\/(engine|worker), MB/, 8 * HOSTS, 'SQLite reuses its pages and its WAL'],
   [/^data\/log, MB/, 33 * MANAGERS, 'log rotation'],
-  [/^data\/log, files/, MANAGERS, 'log rotation'],
+  [/^data\/log, files/, MANAGERS + HOSTS, 'log rotation of managers and proxies'],
   [/^metric series of the API/, 500, 'one per operation and status'],
   [/^metric series of usage/, 500, 'running tasks, which may have had no sample before'],
 ];
