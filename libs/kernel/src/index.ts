@@ -28,6 +28,7 @@ export {
 export { decodeFileName, encodeFileName } from './file-name.ts';
 export { Listeners } from './listeners.ts';
 export { memoizeByObject, setOrDelete } from './maps.ts';
+export { MultiMap } from './multi-map.ts';
 export { LFS_POINTER_BYTES_MAX, isLfsPointer } from './git-lfs.ts';
 export {
   formatHost,

@@ -1,6 +1,5 @@
-import { setOrDelete } from '@skep/kernel';
+import { MultiMap, setOrDelete } from '@skep/kernel';
 
-import { MultiMap } from '../state/multi-map.ts';
 import { deviceOf, keyOf, type KernelObject, type KernelState } from './kernel-object.ts';
 import { reconcile, type KernelOp, type KernelOps } from './reconcile.ts';
 

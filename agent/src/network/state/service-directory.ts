@@ -1,7 +1,6 @@
-import { isDeepEqual } from '@skep/kernel';
+import { MultiMap, isDeepEqual } from '@skep/kernel';
 import type { WireEndpoint, WireService } from '@skep/wire';
 
-import { MultiMap } from './multi-map.ts';
 import type { ClusterUpdate } from './state.ts';
 
 /** The IDs of what has changed in a {@link ServiceDirectory}. */

@@ -1,6 +1,5 @@
+import { MultiMap } from '@skep/kernel';
 import type { WireEndpoint } from '@skep/wire';
-
-import { MultiMap } from '../../network/state/multi-map.ts';
 
 /**
  * Derives the endpoints as the data path uses them. A lost task keeps its traffic and its names while its service has no

@@ -118,3 +118,27 @@ test('the requests of a node are known from its first report, and again after it
   report(cache, 'a', 5);
   expect(cache.firstReportMs('a')).toBe(5000);
 });
+
+test('the latest report is that of the next node, when it expires or its node is forgotten', () => {
+  const cache = new RouteTrafficCache();
+  const routes = { ids: [], rows: packMetrics(ROUTE_METRICS, []) };
+  for (const [nodeId, atMs, everyMs] of [
+    ['fast', 3000, 1000],
+    ['middle', 2000, 10_000],
+    ['slow', 1000, 10_000],
+  ] as const) {
+    [0, 1].forEach((atSeconds) => cache.record(nodeId, { atMs, receivedMs: 0, everyMs, atSeconds, routes }));
+  }
+
+  expect([0, 4000, 0, 40_000, 4000].map((nowMs) => cache.route('web', nowMs)?.atMs)).toEqual([
+    3000,
+    2000,
+    3000,
+    undefined,
+    2000,
+  ]);
+  cache.forget('middle');
+  expect(cache.route('web', 4000)?.atMs).toBe(1000);
+  cache.clear();
+  expect(cache.route('web', 4000)).toBeUndefined();
+});

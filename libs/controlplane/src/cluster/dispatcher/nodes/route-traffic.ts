@@ -1,3 +1,4 @@
+import { MultiMap, setOrDelete } from '@skep/kernel';
 import {
   ROUTE_METRICS,
   mergeHistograms,
@@ -94,6 +95,9 @@ const isReset = (current: RouteMetrics, earlier: RouteMetrics): boolean =>
 const isExpired = ({ receivedMs, everyMs }: RouteSample, monotonicMs: number): boolean =>
   monotonicMs - receivedMs > EXPIRY_INTERVALS * everyMs;
 
+const servedRoutes = (traffic: NodeTraffic | undefined): Set<string> =>
+  new Set([...(traffic?.outcomes.keys() ?? []), ...(traffic?.latencyRates?.keys() ?? [])]);
+
 /** Sets a total. Insertion order puts the route that has been idle for longest first, which is evicted at the limit. */
 function setTotal<T>(totals: Map<string, T>, id: string, total: T): void {
   totals.delete(id);
@@ -103,12 +107,46 @@ function setTotal<T>(totals: Map<string, T>, id: string, total: T): void {
   }
 }
 
+/** The node that had requests last decides, so that one good request clears the problem. */
+function problemsOf(
+  nodes: readonly NodeTraffic[],
+  routeId: string,
+  monotonicMs: number,
+): Pick<RouteTraffic, 'refusedPort' | 'failingAtMs' | 'wasServed'> {
+  let latest: Outcome | undefined;
+  for (const { outcomes } of nodes) {
+    const outcome = outcomes.get(routeId);
+    latest = outcome !== undefined && outcome.receivedMs >= (latest?.receivedMs ?? 0) ? outcome : latest;
+  }
+  if (latest === undefined) {
+    return {};
+  }
+  const { refusedPort, failures, startMs, receivedMs } = latest;
+  const failingAtMs = failures >= FAILURES_MIN ? startMs : undefined;
+  const wasServed = refusedPort === undefined && failingAtMs === undefined;
+  return monotonicMs - receivedMs > REFUSAL_MEMORY_MS
+    ? { wasServed }
+    : { refusedPort, failingAtMs, wasServed };
+}
+
+function latencyRatesOf(nodes: readonly NodeTraffic[], routeId: string): LatencyHistogram | undefined {
+  let merged: LatencyHistogram | undefined;
+  for (const { latencyRates } of nodes) {
+    const rates = latencyRates?.get(routeId);
+    merged = rates === undefined ? merged : mergeHistograms(merged, rates);
+  }
+  return merged;
+}
+
 /** Sums the route metrics of the proxy nodes. The totals keep rising when a proxy resets its counters or goes away. */
 export class RouteTrafficCache {
   readonly #nodes = new Map<string, NodeTraffic>();
+  /** The nodes that have an outcome or a latency for each route. */
+  readonly #nodeIdsByRoute = new MultiMap<string>();
   readonly #totals = new Map<string, Counts>();
   readonly #latencyTotals = new Map<string, LatencyHistogram>();
   readonly #requestedMs = new Map<string, number>();
+  #latest: { readonly sample: RouteSample | undefined; readonly foundMs: number } | undefined;
 
   record(nodeId: string, sample: RouteSample): void {
     if (sample.routes === undefined) {
@@ -144,7 +182,7 @@ export class RouteTrafficCache {
   }
 
   #store(nodeId: string, traffic: NodeTraffic): void {
-    this.#nodes.set(nodeId, traffic);
+    this.#replace(nodeId, traffic);
     for (const [id, { openRequests = 0 }] of traffic.metrics) {
       if (openRequests > 0 || traffic.rates?.has(id) === true) {
         setTotal(this.#requestedMs, id, traffic.sample.receivedMs);
@@ -152,12 +190,20 @@ export class RouteTrafficCache {
     }
   }
 
+  #replace(nodeId: string, traffic: NodeTraffic | undefined): void {
+    const [before, after] = [servedRoutes(this.#nodes.get(nodeId)), servedRoutes(traffic)];
+    before.difference(after).forEach((id) => this.#nodeIdsByRoute.delete(id, nodeId));
+    after.difference(before).forEach((id) => this.#nodeIdsByRoute.add(id, nodeId));
+    setOrDelete(this.#nodes, nodeId, traffic);
+    this.#latest = undefined;
+  }
+
   forget(nodeId: string): void {
-    this.#nodes.delete(nodeId);
+    this.#replace(nodeId, undefined);
   }
 
   clear(): void {
-    this.#nodes.clear();
+    this.#nodes.forEach((_, nodeId) => this.forget(nodeId));
     this.#totals.clear();
     this.#latencyTotals.clear();
     this.#requestedMs.clear();
@@ -178,15 +224,13 @@ export class RouteTrafficCache {
 
   /** Returns undefined unless a proxy has reported twice, and recently. */
   route(routeId: string, monotonicMs: number): RouteTraffic | undefined {
+    const latest = this.#latestSample(monotonicMs);
+    const nodes = this.#nodeIdsByRoute.get(routeId).flatMap((id) => this.#nodes.get(id) ?? []);
+    const current = nodes.filter(({ sample }) => !isExpired(sample, monotonicMs));
     const perSecond = noCounts();
-    let latest: RouteSample | undefined;
     let weightedMs: number | undefined;
-    for (const { sample, metrics, rates } of this.#nodes.values()) {
-      if (rates === undefined || isExpired(sample, monotonicMs)) {
-        continue;
-      }
-      latest = latest === undefined || sample.atMs > latest.atMs ? sample : latest;
-      const rate = rates.get(routeId);
+    for (const { metrics, rates } of current) {
+      const rate = rates?.get(routeId);
       if (rate !== undefined) {
         COUNTERS.forEach((name) => (perSecond[name] += rate[name]));
         const { latencyMs } = metrics.get(routeId) ?? {};
@@ -208,9 +252,9 @@ export class RouteTrafficCache {
         totals,
         perSecond,
         latencyMs,
-        latencyRates: this.#latencyRates(routeId, monotonicMs),
+        latencyRates: latencyRatesOf(current, routeId),
         latencyTotals: this.#latencyTotals.get(routeId),
-        ...this.#problems(routeId, monotonicMs),
+        ...problemsOf(nodes, routeId, monotonicMs),
       }
     );
   }
@@ -226,35 +270,24 @@ export class RouteTrafficCache {
     return { atMs: sample.atMs, everyMs: sample.everyMs, rate };
   }
 
-  /** The node that had requests last decides, so that one good request clears the problem. */
-  #problems(
-    routeId: string,
-    monotonicMs: number,
-  ): Pick<RouteTraffic, 'refusedPort' | 'failingAtMs' | 'wasServed'> {
-    let latest: Outcome | undefined;
-    for (const { outcomes } of this.#nodes.values()) {
-      const outcome = outcomes.get(routeId);
-      latest = outcome !== undefined && outcome.receivedMs >= (latest?.receivedMs ?? 0) ? outcome : latest;
+  /** Returns the latest sample with rates. It is the same for all routes, until a node reports or it expires. */
+  #latestSample(monotonicMs: number): RouteSample | undefined {
+    const known = this.#latest;
+    if (known && known.foundMs <= monotonicMs && !(known.sample && isExpired(known.sample, monotonicMs))) {
+      return known.sample;
     }
-    if (latest === undefined) {
-      return {};
+    let latest: RouteSample | undefined;
+    for (const { sample, rates } of this.#nodes.values()) {
+      if (
+        rates !== undefined &&
+        !isExpired(sample, monotonicMs) &&
+        sample.atMs > (latest?.atMs ?? -Infinity)
+      ) {
+        latest = sample;
+      }
     }
-    const { refusedPort, failures, startMs, receivedMs } = latest;
-    const failingAtMs = failures >= FAILURES_MIN ? startMs : undefined;
-    const wasServed = refusedPort === undefined && failingAtMs === undefined;
-    return monotonicMs - receivedMs > REFUSAL_MEMORY_MS
-      ? { wasServed }
-      : { refusedPort, failingAtMs, wasServed };
-  }
-
-  #latencyRates(routeId: string, monotonicMs: number): LatencyHistogram | undefined {
-    let merged: LatencyHistogram | undefined;
-    for (const { sample, latencyRates } of this.#nodes.values()) {
-      const rates = latencyRates?.get(routeId);
-      merged =
-        rates === undefined || isExpired(sample, monotonicMs) ? merged : mergeHistograms(merged, rates);
-    }
-    return merged;
+    this.#latest = { sample: latest, foundMs: monotonicMs };
+    return latest;
   }
 
   /** Adds the histograms to the totals, and returns them as rates, because the intervals of nodes differ. */
