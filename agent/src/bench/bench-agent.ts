@@ -9,14 +9,14 @@ import type { LeaseGuard } from '../worker/lease/lease-guard.ts';
 import { emptyAssignmentState } from '../worker/state/assignment-state.ts';
 import { processRuntime, type WorkerRuntime, type WorkerStorage } from '../worker/worker-options.ts';
 import { Worker } from '../worker/worker.ts';
-import { FairDelivery } from './fair-delivery.ts';
+import { FairTurns } from './fair-turns.ts';
 import { FakeEngine } from './fake-engine.ts';
 import { FakeKernel } from './fake-kernel.ts';
 import type { AgentSpec, ExpectedState, ExpectedTask } from './fleet-protocol.ts';
 import { TASK_PORT } from './fleet-shape.ts';
 
 const log = pino({ level: process.env['SKEP_TEST_LOG'] ?? 'silent' }, process.stderr);
-const delivery = new FairDelivery();
+const turns = new FairTurns();
 const ignore = (): void => undefined;
 
 /** No task of the benchmark has a lease. */
@@ -64,7 +64,7 @@ export class BenchAgent {
       user: () => ({ name: 'proxy', uid: 0, gid: 0 }),
       adopt: ignore,
       conditions: { set: ignore },
-      timers: processTimers,
+      timers: turns.timers(processTimers),
       log,
     });
     this.#worker = new Worker({
@@ -166,7 +166,7 @@ function runtimeOf(traffic: Traffic): WorkerRuntime {
         traffic.bytes += length;
         traffic.messages += 1;
       });
-      delivery.attach(socket);
+      turns.attach(socket);
       return socket;
     },
     readTcpActivity: () => Promise.resolve({ acceptedTotal: 0, connections: [] }),

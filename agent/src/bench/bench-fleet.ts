@@ -11,7 +11,6 @@ import { joinWithToken } from '../cluster/certificate-client.ts';
 import { generateKeyAndCsr } from '../cluster/certificate-request.ts';
 import type { NodeTls } from '../cluster/identity-store.ts';
 import { readFileOrEmpty } from '../process/optional-files.ts';
-import { SEMI_SPACE_FLAG } from '../supervise/heap/heap-flags.ts';
 import { BenchManager } from './bench-manager.ts';
 import {
   remoteOf,
@@ -28,12 +27,15 @@ import { MANAGERS, nodeAddress, stackSource, type FleetShape } from './fleet-sha
 const AGENTS_PER_PROCESS = 125;
 /** Real agents have their own hosts, so they yield to the managers. At a lower priority, they would stall until their heartbeats end. */
 const AGENT_NICE = 5;
-/** With V8's default growth, the garbage of 500 proxies would not fit into the machine. */
 const AGENT_FLAGS = [
   '--no-warnings',
   '--max-old-space-size=8192',
-  '--heap-growing-percent=20',
-  SEMI_SPACE_FLAG.replace(/\d+/, '64'),
+  // With V8's default growth, the garbage of 500 proxies would not fit into the machine.
+  '--heap-growing-percent=12',
+  // After a pause, V8 would shrink the young generation to 1 MB, and each minor collection of this large heap is slow.
+  '--no-memory-reducer',
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
 ];
 const PARALLEL_REQUESTS = 4;
 const PROXY_LABEL = 'edge';

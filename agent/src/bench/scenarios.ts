@@ -213,11 +213,11 @@ export class Scenarios {
   }
 
   #progress(): string {
-    const { assigned = 0, current = 0 } = this.#lastTotals ?? {};
+    const { assigned = 0, current = 0, completeUpdates = 0 } = this.#lastTotals ?? {};
     const { managers, agents } = this.#fleet.residentMb();
     return (
       `${String(assigned)} agents connected, ${String(current)} tasks up to date, ` +
-      `${String(this.#fleet.falseTimeouts.size)} false timeouts; ` +
+      `${String(completeUpdates)} complete updates, ${String(this.#fleet.falseTimeouts.size)} false timeouts; ` +
       `managers ${managers.join(', ')} MB, agents ${String(agents)} MB with a lag of up to ${(this.#lagMs / 1000).toFixed(0)} s`
     );
   }
