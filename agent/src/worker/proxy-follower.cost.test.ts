@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
 
+import { CONSOLE_ROUTE_ID } from '@skep/model';
 import type { AssignmentChange, WireEndpoint, WireRoutes } from '@skep/wire';
 
 import { NodeProxy } from '../proxy/node-proxy.ts';
@@ -55,6 +56,7 @@ class Node {
   readonly haproxy = new FakeHaproxy();
   readonly proxy: NodeProxy;
   readonly follower: ProxyFollower;
+  managers = [{ nodeId: 'a', addr: '192.0.2.1:2377' }];
   readonly #state = emptyAssignmentState();
   #check: (() => void) | undefined;
 
@@ -73,7 +75,7 @@ class Node {
     this.follower = new ProxyFollower({
       proxy: this.proxy,
       state: () =>
-        ({ nodeId: 'self', advertiseAddr: '127.0.0.1', managers: [] }) as unknown as ReturnType<
+        ({ nodeId: 'self', advertiseAddr: '127.0.0.1', managers: this.managers }) as unknown as ReturnType<
           WorkerOptions['state']
         >,
       identity: () => Promise.resolve({ caPem: '', certificatePem: '', keyPem: '' }),
@@ -159,6 +161,21 @@ test('a route, a certificate and a node cost the same with 10 and 100 domains', 
     return costs;
   };
   expect(await costsWith(100)).toEqual(await costsWith(10));
+});
+
+test('with a console domain, only another list of managers plans the proxy again', async () => {
+  const node = await withDomains(10);
+  await node.assign([putRoutes(CONSOLE_ROUTE_ID)]);
+  const backendsAfter = async (managers: Node['managers']): Promise<number> => {
+    node.managers = managers;
+    return (await costOf(node, () => node.follower.managersChanged())).backends;
+  };
+  const moved = [{ nodeId: 'a', addr: '192.0.2.2:2377' }];
+
+  // Each response of a leader search has the list.
+  expect(await backendsAfter(structuredClone(node.managers))).toBe(0);
+  expect(await backendsAfter(moved)).toBeGreaterThan(0);
+  expect(await backendsAfter(structuredClone(moved))).toBe(0);
 });
 
 test('the files get the last change before swarmd exits', async () => {

@@ -1,4 +1,5 @@
 import { resolvesWithin } from '@skep/io/timers';
+import { isDeepEqual } from '@skep/kernel';
 import { CONSOLE_ROUTE_ID, isTerminalState, sessionSupports } from '@skep/model';
 import { ISOLATION_ID, PROXY_ASSIGNMENT_ID, type Assignments, type ProxyReport } from '@skep/wire';
 import { isLocalAddress } from '../network/kernel/local-address.ts';
@@ -20,6 +21,8 @@ export class ProxyFollower {
   #assignments: AssignmentState | undefined;
   /** Present while this node runs the proxy. */
   #changes: ProxyChanges | undefined;
+  /** The managers at the last {@link refresh}. */
+  #managers: ProxyAssignment['managers'] | undefined;
   #applied: Promise<void> | undefined;
   #unsubscribe: (() => void) | undefined;
 
@@ -65,9 +68,10 @@ export class ProxyFollower {
     }
   }
 
-  /** Only the console's route leads to the managers. */
+  /** Only the console's route leads to the managers. A leader search reports the same list many times per second. */
   managersChanged(): void {
-    if (this.#assignments?.routes.has(CONSOLE_ROUTE_ID) === true) {
+    const hasConsole = this.#assignments?.routes.has(CONSOLE_ROUTE_ID) === true;
+    if (hasConsole && !isDeepEqual(this.#managers, this.#options.state().managers)) {
       this.refresh();
     }
   }
@@ -77,6 +81,7 @@ export class ProxyFollower {
     const { proxy, state, identity } = this.#options;
     const assignments = this.#assignments;
     if (assignments !== undefined) {
+      this.#managers = state().managers;
       this.#applied = proxy?.follow(
         () => proxyAssignmentOf(assignments, state()),
         async () => (await identity()).caPem,
