@@ -191,9 +191,13 @@ export class RouteTrafficCache {
   }
 
   #replace(nodeId: string, traffic: NodeTraffic | undefined): void {
-    const [before, after] = [servedRoutes(this.#nodes.get(nodeId)), servedRoutes(traffic)];
-    before.difference(after).forEach((id) => this.#nodeIdsByRoute.delete(id, nodeId));
-    after.difference(before).forEach((id) => this.#nodeIdsByRoute.add(id, nodeId));
+    const served = servedRoutes(traffic);
+    for (const id of servedRoutes(this.#nodes.get(nodeId))) {
+      if (!served.has(id)) {
+        this.#nodeIdsByRoute.delete(id, nodeId);
+      }
+    }
+    served.forEach((id) => this.#nodeIdsByRoute.add(id, nodeId));
     setOrDelete(this.#nodes, nodeId, traffic);
     this.#latest = undefined;
   }
