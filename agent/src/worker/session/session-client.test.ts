@@ -65,6 +65,8 @@ class TestManagers {
   hasThread = false;
   readonly keepAlives: Parameters<NonNullable<RpcSocket['keepAlive']>>[] = [];
   handshakeMs = 0;
+  /** While it is set, the welcomes wait here, as they do while the agent's process is blocked. */
+  unread: (() => void)[] | undefined;
   readonly #timers: Timers;
   /** Close codes of the connections that the agent closed. */
   readonly closeCodes: (number | undefined)[] = [];
@@ -103,7 +105,12 @@ class TestManagers {
       send: (frame) => {
         const response = this.#respond(addr, decodeFrame(AgentMessage, frame));
         if (response !== undefined && !isClosed) {
-          setImmediate(() => events.emit('message', Buffer.from(encodeFrame(response))));
+          const read = (): void => void events.emit('message', Buffer.from(encodeFrame(response)));
+          if (response.t === 'welcome' && this.unread !== undefined) {
+            this.unread.push(read);
+          } else {
+            setImmediate(read);
+          }
         }
       },
       on: (event: string, listener: (...args: never[]) => void) =>
@@ -198,6 +205,29 @@ describe('SessionClient', () => {
     managers.keepAlives[3]![1]!('silent');
     await timers.advance(500);
     expect(managers.sessions).toEqual(['h1', 'h2', 'h2']);
+    await client.stop();
+  });
+
+  test.each([
+    ['reads a welcome that arrived while the process was blocked', true, ['h1']],
+    ['connects again if the welcome does not arrive', false, ['h1', 'h1']],
+  ])('%s', async (_name, hasArrived, sessions) => {
+    const timers = new TestTimers();
+    const managers = new TestManagers(timers);
+    const unread: (() => void)[] = [];
+    managers.unread = unread;
+    const client = newClient(managers, timers);
+    client.start();
+    await timers.advance(500);
+    managers.unread = undefined;
+
+    // After a block, the event loop runs the timers before it reads.
+    timers.nowMs += 20_000;
+    await timers.advance(10);
+    unread.filter(() => hasArrived).forEach((read) => read());
+    await timers.advance(1_000);
+
+    expect([client.isOpen, managers.sessions]).toEqual([true, sessions]);
     await client.stop();
   });
 

@@ -203,8 +203,8 @@ export class SessionClient {
   /** Resolves when the connection closes, with true if a session was established. */
   async #attempt({ addr, socket, closed }: LeaderConnection): Promise<boolean> {
     this.#socket = socket;
-    const stopWaiting = this.#timers.after(WELCOME_TIMEOUT_MS, () => {
-      socket.terminate();
+    let stopWaiting = this.#timers.after(WELCOME_TIMEOUT_MS, () => {
+      stopWaiting = this.#timers.after(READ_DELAY_MS, () => socket.terminate());
     });
     const assembler = new AssignmentsAssembler();
     socket.on('message', (data: Uint8Array) => {
