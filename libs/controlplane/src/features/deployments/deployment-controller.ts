@@ -16,7 +16,7 @@ const OUTCOME_TTL_MS = 10_000;
 /** A service with many tasks is evaluated less often. */
 const PAUSE_MS_PER_TASK = 0.1;
 /** A pass ends at one of these limits, which keep it short and within one Raft entry. */
-const PASS_MAX = { targets: 200, objects: 100, bytes: 256 * 1024 };
+const PASS_MAX = { targets: 50, objects: 100, bytes: 256 * 1024 };
 
 export interface DeploymentPorts extends ChangesState, ControllerPorts {
   readonly newId: () => string;
