@@ -31,10 +31,12 @@ serve<AgentCalls & ProfileCalls>({
       current: running.filter((container) => container.image.split('@')[0] === image).length,
       running: running.length,
       changedAtMs: Math.max(0, ...all.map(({ changedAtMs }) => changedAtMs)),
+      proxyWrites: all.reduce((sum, { proxyWrites }) => sum + proxyWrites, 0),
       cpuMs: (user + system) / 1000,
       lagMs,
     };
   },
+  collectGarbage: () => globalThis.gc?.(),
   verify: async (expected) => {
     const differences: string[] = [];
     for (const agent of agents.values()) {

@@ -6,6 +6,7 @@ import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type NodeDescription } from '@skep/
 import { NodeProxy } from '../proxy/node-proxy.ts';
 import { FAKE_RUN_DIR, FakeHaproxy } from '../proxy/testing/fake-haproxy.ts';
 import type { LeaseGuard } from '../worker/lease/lease-guard.ts';
+import { ThreadSocket } from '../worker/session/thread-socket.ts';
 import { emptyAssignmentState } from '../worker/state/assignment-state.ts';
 import { processRuntime, type WorkerRuntime, type WorkerStorage } from '../worker/worker-options.ts';
 import { Worker } from '../worker/worker.ts';
@@ -87,6 +88,11 @@ export class BenchAgent {
     void this.#worker.start();
   }
 
+  /** Rises whenever the proxy reloads or writes its files. */
+  get proxyWrites(): number {
+    return this.#haproxy.counts.reloads + this.#haproxy.counts.fileWrites;
+  }
+
   async stop(): Promise<void> {
     await this.#worker.stop();
     await this.#proxy.close();
@@ -155,7 +161,10 @@ function compare(what: string, actual: readonly string[], expected: readonly str
   return missing + extra === 0 ? [] : [`${what}: ${String(missing)} missing, ${String(extra)} extra`];
 }
 
-/** The session thread sends the heartbeats of all agents of this process while their event loop is busy. */
+/**
+ * The session thread sends the heartbeats of all agents of this process while their event loop is busy. It does so
+ * without the usual limit, because one garbage collection of their shared heap can exceed it.
+ */
 function runtimeOf(traffic: Traffic): WorkerRuntime {
   const runtime = processRuntime(() => ({}));
   return {
@@ -167,6 +176,10 @@ function runtimeOf(traffic: Traffic): WorkerRuntime {
         traffic.messages += 1;
       });
       turns.attach(socket);
+      if (socket instanceof ThreadSocket) {
+        const keepAlive = socket.keepAlive.bind(socket);
+        socket.keepAlive = (intervalMs, onFault) => keepAlive(intervalMs, onFault, Infinity);
+      }
       return socket;
     },
     readTcpActivity: () => Promise.resolve({ acceptedTotal: 0, connections: [] }),

@@ -29,6 +29,7 @@ const AGENTS_PER_PROCESS = 125;
 const AGENT_NICE = 5;
 const AGENT_FLAGS = [
   '--no-warnings',
+  '--expose-gc',
   '--max-old-space-size=8192',
   // With V8's default growth, the garbage of 500 proxies would not fit into the machine.
   '--heap-growing-percent=12',
@@ -161,6 +162,7 @@ export class BenchFleet {
       bytes: sum('bytes'),
       messages: sum('messages'),
       completeUpdates: sum('completeUpdates'),
+      proxyWrites: sum('proxyWrites'),
       cpuMs: sum('cpuMs'),
       changedAtMs: max('changedAtMs'),
       lagMs: max('lagMs'),

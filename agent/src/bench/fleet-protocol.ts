@@ -41,6 +41,8 @@ export interface AgentTotals {
   readonly messages: number;
   /** The updates that contained all assignments of a node. */
   readonly completeUpdates: number;
+  /** The reloads and file writes of the proxies. */
+  readonly proxyWrites: number;
   readonly cpuMs: number;
   /** The longest delay of the event loop that the agents share, since the last call. */
   readonly lagMs: number;
@@ -51,6 +53,7 @@ export interface AgentCalls {
   /** Powers off these nodes. */
   stop(nodeIds: readonly string[]): Promise<void>;
   totals(request: { readonly image: string; readonly sinceMs: number }): AgentTotals;
+  collectGarbage(): void;
   /** Returns the differences between the agents' state and the cluster's. */
   verify(expected: ExpectedState): Promise<string[]>;
 }

@@ -13,6 +13,8 @@ import { withinLimits } from './run-limits.ts';
 /** The agents count as converged after this time without a change, if their state is that of the cluster. */
 const QUIET_MS = 2000;
 const POLL_MS = 1000;
+/** Longer than the pause after which a proxy does a deferred reload. */
+const REST_MS = 15_000;
 
 export interface ScenarioResult {
   readonly scenario: string;
@@ -126,6 +128,7 @@ export class Scenarios {
     const { profileDirectory, onResult } = this.#options;
     const profiled =
       profileDirectory === undefined ? [] : [...managers.map(({ call }) => call), ...processes.slice(0, 1)];
+    await this.#limited(this.#rest());
     await Promise.all(profiled.map((call) => (call as BenchManager['call'])('startProfile')));
     const samples = await Promise.all(managers.map(({ call }) => call('sample')));
     const before = await this.#totals();
@@ -161,6 +164,22 @@ export class Scenarios {
       await (index === this.#lostIndex ? undefined : (call as BenchManager['call'])('saveProfile', path));
     }
     this.#leaderIndex = leaderIndex;
+  }
+
+  /**
+   * Waits until the proxies have finished their deferred work, and collects the garbage of the agents. A full collection
+   * stops all agents of a process, and they would then miss the few seconds in which they must reconnect.
+   */
+  async #rest(): Promise<void> {
+    let [writes, { proxyWrites }] = [0, await this.#totals()];
+    while (writes !== proxyWrites) {
+      writes = proxyWrites;
+      await sleep(REST_MS);
+      ({ proxyWrites } = await this.#totals());
+    }
+    for (const call of this.#fleet.processes) {
+      await call('collectGarbage');
+    }
   }
 
   /** Returns the totals from before the verification, which queries a follower to keep load off the leader. */
