@@ -124,15 +124,21 @@ function verdictAfterReturn(
   // The time repair ignores up to a minute of skew, which is too long to keep a task without traffic.
   const isBackFor = (durationMs: number): boolean =>
     nowMs >= sinceMs + durationMs || nowMs < sinceMs - durationMs;
-  const timeoutMs = REPORT_TIMEOUT_MS[supports(node, 'lostTasks') ? 'current' : 'legacy'];
+  const reportsAll = supports(node, 'lostTasks');
+  const timeoutMs = REPORT_TIMEOUT_MS[reportsAll ? 'current' : 'legacy'];
   if (isStatusStale(task.status) && !isBackFor(timeoutMs)) {
     return sinceMs + timeoutMs;
   }
+  // A task that its node has not confirmed may have ended with a reboot, so it displaces no replacement.
+  const isUnconfirmed = reportsAll && isStatusStale(task.status);
   const serving = rivals.filter(isServingTask);
   if (serving.length === 0) {
-    return verdictWhileNoneServes({ task, node, rivals }, service);
+    return isUnconfirmed && rivals.some(isStarting)
+      ? 'wait'
+      : verdictWhileNoneServes({ task, node, rivals }, service);
   }
   const isPreferred =
+    !isUnconfirmed &&
     sinceMs < windowEndMs &&
     isAvailable(task) &&
     canStay({ task, node, rivals }, service) &&

@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest';
 
 import {
   AT_MOST_ONCE_LABEL,
+  SESSION_LEVEL,
+  SESSION_LEVEL_LABEL,
   isLostTask,
   type FailoverOverrides,
   type ServiceSpec,
@@ -273,6 +275,37 @@ describe('a node that returns', () => {
     cluster.reviveNode(nodeId);
     cluster.pass(5 * MINUTE_MS);
     expect(containers()).toEqual([replacementId]);
+  });
+
+  /** The node has a session again, but is too busy to report its tasks. */
+  function reviveWithoutReport({ cluster, nodeId }: Run, level: number): void {
+    cluster.run((tx) => {
+      const description = tx.get('node', nodeId)!.description!;
+      const engine = { ...description.engine, labels: { [SESSION_LEVEL_LABEL]: String(level) } };
+      tx.patch('node', nodeId, { description: { ...description, engine } });
+    });
+    cluster.reviveNode(nodeId);
+    cluster.silent.add(nodeId);
+    cluster.pass(5 * MINUTE_MS);
+  }
+
+  test.each([
+    ['running', 20],
+    ['starting', 20_000],
+  ])('does not trade a %s replacement for a task that it has not reported', (_state, stepMs) => {
+    const run = start();
+    run.cluster.stepMs = stepMs;
+    run.lose();
+    const replacementId = run.cluster.tasks(run.id)[0]!.id;
+    reviveWithoutReport(run, SESSION_LEVEL);
+    expect([run.serving(), run.all().filter(isLostTask)]).toEqual([[replacementId], []]);
+  });
+
+  test('gets its task back without a report, if its agent reports only changes', () => {
+    const run = start();
+    run.lose();
+    reviveWithoutReport(run, 9);
+    expect(run.serving()).toEqual([run.taskId]);
   });
 
   test('leaves the replacement alone after a reboot', () => {
