@@ -105,6 +105,10 @@ async function measure(directory: string): Promise<void> {
   if (flags.json) {
     console.log(JSON.stringify({ shape, results, table: results.flatMap(figuresOf) }));
   }
+  if (process.exitCode !== undefined) {
+    // The scenario that has failed is still polling.
+    process.stdout.write('', () => process.exit());
+  }
 }
 
 /** Runs this program again in its own namespaces, so that no connection leaves it and no process outlives it. */
