@@ -7,6 +7,7 @@ function duePasses(
   nodeId: string,
   unfitLeaders: readonly (string | undefined)[],
   ready: readonly number[] = [],
+  nodeCount = 3,
 ): number[] {
   let stall: Parameters<typeof decideTakeover>[0];
   return unfitLeaders.flatMap((unfitLeaderId, index) => {
@@ -15,6 +16,7 @@ function duePasses(
       managerIds: ['c', 'a', 'b'],
       unfitLeaderId,
       readyCount: ready[index] ?? 0,
+      nodeCount,
     });
     ({ stall } = decision);
     return decision.isDue ? [index + 1] : [];
@@ -39,4 +41,12 @@ test('a leader keeps the leadership while nodes are returning to it', () => {
 test('a node that comes and goes does not prevent the takeover', () => {
   const leaders = Array.from({ length: 5 }, () => 'a');
   expect(duePasses('c', leaders, [1, 2, 1, 2, 1])).toEqual([4]);
+});
+
+test('the leader of a large cluster gets time for the handshakes of all nodes', () => {
+  const leaders = Array.from({ length: 14 }, () => 'a');
+  expect(duePasses('b', leaders, [], 49)[0]).toBe(2);
+  expect(duePasses('b', leaders, [], 500)).toEqual([12]);
+  expect(duePasses('c', leaders, [], 500)).toEqual([13]);
+  expect(duePasses('b', leaders, [0, 0, 0, 0, 0, 0, 3, 3, 3, 3, 3, 3, 3, 3], 500)).toEqual([]);
 });

@@ -6,6 +6,8 @@ import type { ReadsState } from '../state/state-access.ts';
 import type { Controller, LoopLog } from './controller.ts';
 
 const INTERVAL_MS = 3_000;
+/** A busy leader finishes the TLS handshakes of all nodes at about the same time, so it shows no progress until then. */
+const NODES_PER_GRACE_PASS = 50;
 
 export interface TakeoverPorts extends ReadsState {
   readonly nodeId: string;
@@ -32,16 +34,18 @@ interface Observation {
   /** The leader, if this manager should replace it. */
   readonly unfitLeaderId: string | undefined;
   readonly readyCount: number;
+  readonly nodeCount: number;
 }
 
 /**
  * Decides whether a follower requests the leadership. A new leader needs time to record its level, so each leader gets one
- * pass of grace. The followers wait one more pass each, in the order of their IDs, so that their requests do not race.
- * The count restarts while nodes are returning, as after a power outage: another leader would have to start over with them.
+ * pass of grace, and more in a large cluster. The followers wait one more pass each, in the order of their IDs, so that
+ * their requests do not race. The count restarts while nodes are returning, as after a power outage: another leader would
+ * have to start over with them.
  */
 export function decideTakeover(
   previous: Stall | undefined,
-  { nodeId, managerIds, unfitLeaderId: leaderId, readyCount }: Observation,
+  { nodeId, managerIds, unfitLeaderId: leaderId, readyCount, nodeCount }: Observation,
 ): { readonly isDue: boolean; readonly stall?: Stall } {
   if (leaderId === undefined) {
     return { isDue: false };
@@ -52,7 +56,8 @@ export function decideTakeover(
       : { passes: 0, readyMax: readyCount };
   const passes = earlier + 1;
   const rank = managerIds.filter((id) => id !== leaderId && id < nodeId).length;
-  return passes > 1 + rank ? { isDue: true } : { isDue: false, stall: { leaderId, passes, readyMax } };
+  const grace = 1 + Math.floor(nodeCount / NODES_PER_GRACE_PASS);
+  return passes > grace + rank ? { isDue: true } : { isDue: false, stall: { leaderId, passes, readyMax } };
 }
 
 const countReady = (tx: ReadTx): number =>
@@ -92,10 +97,11 @@ export class LeadershipTakeover implements Controller {
       managerIds,
       unfitLeaderId: reason === undefined ? undefined : leaderId,
       readyCount: reason === undefined ? 0 : ports.view(countReady),
+      nodeCount: ports.view((tx) => tx.count('node')),
     });
     this.#stall = stall;
     if (isDue) {
-      ports.log.info({ reason }, 'requesting leadership');
+      ports.log.warn({ reason }, 'requesting leadership');
       await ports.requestLeadership().catch((error: unknown) => {
         // The connection to the former leader may close before its response arrives.
         ports.log.debug({ err: errorMessage(error) }, 'the previous leader did not respond');
