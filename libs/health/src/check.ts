@@ -1,3 +1,4 @@
+import type { Steps } from '@skep/kernel';
 import type {
   AuditCursor,
   AutoscaleStatus,
@@ -109,4 +110,5 @@ export interface CheckResult {
   readonly unsettled?: readonly string[];
 }
 
-export type Check = (state: ClusterState) => CheckResult;
+/** A check that takes long in a large cluster runs in steps. */
+export type Check = (state: ClusterState) => CheckResult | Steps<CheckResult>;

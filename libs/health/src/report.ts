@@ -34,7 +34,7 @@ export interface HealthReport {
   readonly rev: number;
 }
 
-/** Runs the checks, one per step. The previous report supplies the start times that the store does not have. */
+/** Runs the checks, each in its own steps. The previous report supplies the start times that the store does not have. */
 export function* evaluateInSteps(
   checks: Readonly<Record<string, Check>>,
   state: ClusterState,
@@ -45,7 +45,7 @@ export function* evaluateInSteps(
   const startTimes = new Map(earlier.map(({ key, sinceMs }) => [key, sinceMs]));
   const results: (CheckResult & { readonly name: string })[] = [];
   for (const [name, check] of Object.entries(checks)) {
-    results.push({ name, ...run(name, check, state) });
+    results.push({ name, ...(yield* run(name, check, state)) });
     yield;
   }
   const all = results.flatMap(({ name, findings }) =>
@@ -97,9 +97,10 @@ export function withFindings(report: HealthReport, findings: readonly ReportedFi
 }
 
 /** A bug in one check must not hide the findings of the others, or resolve an alert. */
-function run(name: string, check: Check, state: ClusterState): CheckResult {
+function* run(name: string, check: Check, state: ClusterState): Steps<CheckResult> {
   try {
-    return check(state);
+    const result = check(state);
+    return 'findings' in result ? result : yield* result;
   } catch (error) {
     const reason = { code: 'check.failed', params: { check: name, error: errorMessage(error) } };
     return {

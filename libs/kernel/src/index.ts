@@ -64,7 +64,7 @@ export { isLoopbackHost } from './loopback.ts';
 export { Prng } from './prng.ts';
 export { parseProcStat, type ProcStat } from './proc-stat.ts';
 export { shellQuote } from './shell-quote.ts';
-export { runSteps, takeSteps, type Steps } from './steps.ts';
+export { mapInSteps, runSteps, takeSteps, type Steps } from './steps.ts';
 export { compileTemplate, type Template } from './template/template.ts';
 export type { TemplateFunctions } from './template/functions.ts';
 export { every, poll, type Timers } from './timers.ts';

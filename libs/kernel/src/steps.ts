@@ -14,3 +14,14 @@ export function takeSteps<T>(steps: Steps<T>, count: number): IteratorResult<unk
 export function runSteps<T>(steps: Steps<T>): T {
   return takeSteps(steps, Infinity).value as T;
 }
+
+/** Maps the items, and ends a step after each `count` of them. */
+export function* mapInSteps<T, U>(items: Iterable<T>, count: number, map: (item: T) => U): Steps<U[]> {
+  const results: U[] = [];
+  for (const item of items) {
+    if (results.push(map(item)) % count === 0) {
+      yield;
+    }
+  }
+  return results;
+}

@@ -1,4 +1,4 @@
-import { isFromFuture } from '@skep/kernel';
+import { isFromFuture, type Steps } from '@skep/kernel';
 import { CERTIFICATE_BACKDATE_MS, type Node, type Subject } from '@skep/model';
 import { usedCertificates } from '@skep/orchestrator';
 import { ownerNameOf } from '@skep/orchestrator/control/access';
@@ -8,7 +8,7 @@ import { certificateProblem, clientCertificateProblem, dockerCaProblem, formatNa
 import type { ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';
-import { domainStates, domainSubjects } from '../domains/domain-states.ts';
+import { domainStatesInSteps, domainSubjects } from '../domains/domain-states.ts';
 import type { Finding } from '../finding.ts';
 import { nodeSubject } from '../subjects.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../time.ts';
@@ -24,11 +24,11 @@ const subjectOf = (id: string, name: string): Subject => ({ kind: 'certificate',
 const daysOf = (durationMs: number): string => String(Math.max(0, Math.floor(durationMs / DAY_MS)));
 
 /** Checks the certificates that domains use. */
-export function checkCertificates(cluster: ClusterState): CheckResult {
+export function* checkCertificates(cluster: ClusterState): Steps<CheckResult> {
   const used = usedCertificates(cluster.tx, cluster.nowMs);
   const invalid = used.filter(({ state }) => state !== 'valid');
   const domains = Map.groupBy(
-    invalid.length > 0 ? domainStates(cluster) : [],
+    invalid.length > 0 ? yield* domainStatesInSteps(cluster) : [],
     (each) => each.certificate?.id,
   );
   const findings = invalid.flatMap((certificate): Finding | [] => {

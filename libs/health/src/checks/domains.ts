@@ -1,8 +1,9 @@
+import type { Steps } from '@skep/kernel';
 import { formatDomain, proxySettingsOf } from '@skep/model';
 import type { Family, Reason } from '@skep/reasons';
 
 import type { CheckResult, ClusterState } from '../check.ts';
-import { domainStates, domainSubjects, type DomainState } from '../domains/domain-states.ts';
+import { domainStatesInSteps, domainSubjects, type DomainState } from '../domains/domain-states.ts';
 import { proxyReasons } from '../domains/proxy-states.ts';
 import type { Finding } from '../finding.ts';
 import { CLUSTER } from '../subjects.ts';
@@ -19,8 +20,8 @@ const RATINGS: Readonly<Record<string, Rating>> = {
   'proxy.outdated': { severity: 'warning' },
 };
 
-export function checkDomains(state: ClusterState): CheckResult {
-  const domains = domainStates(state);
+export function* checkDomains(state: ClusterState): Steps<CheckResult> {
+  const domains = yield* domainStatesInSteps(state);
   // Only the leader knows the results of requests.
   const isIncomplete = !state.isLeader;
   if (domains.length === 0) {

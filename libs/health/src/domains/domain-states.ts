@@ -1,3 +1,4 @@
+import { mapInSteps, runSteps, type Steps } from '@skep/kernel';
 import {
   certificateChooser,
   domainClaimsOf,
@@ -38,13 +39,31 @@ export interface DomainState {
   readonly reasons: readonly Reason[];
 }
 
-export function domainStates({ tx, usage }: Pick<ClusterState, 'tx' | 'usage'>): DomainState[] {
+type DomainInputs = Pick<ClusterState, 'tx' | 'usage'>;
+
+const ITEMS_PER_STEP = 200;
+/** Several checks of one evaluation need the states. */
+const evaluated = new WeakMap<DomainInputs, readonly DomainState[]>();
+
+export const domainStates = (inputs: DomainInputs): readonly DomainState[] =>
+  runSteps(domainStatesInSteps(inputs));
+
+/** Computes the states once for each `inputs` object. */
+export function* domainStatesInSteps(inputs: DomainInputs): Steps<readonly DomainState[]> {
+  const states = evaluated.get(inputs) ?? (yield* evaluate(inputs));
+  evaluated.set(inputs, states);
+  return states;
+}
+
+function* evaluate({ tx, usage }: DomainInputs): Steps<DomainState[]> {
   const certificateOf = certificateFinder(tx.list('certificate'));
   const owners = routeOwnersOf(tx);
-  const targetCounts = new Map(owners.map((owner) => [owner, countTargets(tx, owner)]));
+  const targetCounts = new Map(
+    yield* mapInSteps(owners, ITEMS_PER_STEP, (owner) => [owner, countTargets(tx, owner)] as const),
+  );
   const claims = domainClaimsOf(owners);
   const middlewareReasons = middlewareFinder(tx, claims, targetCounts);
-  return claims.map((claim) => {
+  return yield* mapInSteps(claims, ITEMS_PER_STEP, (claim): DomainState => {
     const { host, owner, route } = claim;
     const routeId = routeIdOf(owner.id, route.name);
     const targets = targetCounts.get(owner) ?? 0;

@@ -1,5 +1,5 @@
 import type { ServiceState } from '@skep/health';
-import type { Steps } from '@skep/kernel';
+import { mapInSteps, type Steps } from '@skep/kernel';
 import type { Node, Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
@@ -28,18 +28,12 @@ export class SummaryCache {
       service.schedule === undefined &&
       (isUnchanged || isSameList(tasks, tx.tasksByService(service.id)));
     const cached = nodeStates === this.#nodeStates ? this.#entries : undefined;
-    const entries: Entry[] = [];
-    for (const service of tx.list('service')) {
+    const entries = yield* mapInSteps(tx.list('service'), SERVICES_PER_STEP, (service): Entry => {
       const entry = cached?.get(service.id);
-      entries.push(
-        entry?.service === service && isCurrent(entry)
-          ? entry
-          : { service, tasks: tx.tasksByService(service.id), summary: serviceSummary(tx, service, nowMs) },
-      );
-      if (entries.length % SERVICES_PER_STEP === 0) {
-        yield;
-      }
-    }
+      return entry?.service === service && isCurrent(entry)
+        ? entry
+        : { service, tasks: tx.tasksByService(service.id), summary: serviceSummary(tx, service, nowMs) };
+    });
     this.#entries = new Map(entries.map((entry) => [entry.service.id, entry]));
     this.#logIndex = tx.logIndex;
     this.#nodeStates = nodeStates;
