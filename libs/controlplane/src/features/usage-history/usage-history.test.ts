@@ -174,6 +174,17 @@ test('replicates the full history in pages, and then the changes', () => {
   }
 });
 
+test('a page with the last step of many series is limited by their number', () => {
+  const history = new UsageHistory();
+  for (let index = 0; index < 2500; index += 1) {
+    history.record('node', `n${String(index)}`, START, cpus(1));
+  }
+  const options = { nowMs: START + MINUTE, bytesMax: Infinity };
+  const first = history.changes({ sinceMs: 0 }, options);
+  const second = history.changes({ sinceMs: 0, after: first.next }, options);
+  expect([first.series.length, second.series.length, second.next]).toEqual([2000, 500, undefined]);
+});
+
 test('detects that a restarted manager has less history, and backfills it', () => {
   const [longer, shorter, empty] = [new UsageHistory(), new UsageHistory(), new UsageHistory()];
   const nowMs = START + 30 * HOUR + 7 * MINUTE;

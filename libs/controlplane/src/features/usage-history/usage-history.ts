@@ -6,6 +6,8 @@ import type { UsageSteps } from './usage-steps.ts';
 
 /** Enough for 10,000 tasks of 500 nodes. */
 const BYTES_MAX = 48 * 1024 * 1024;
+/** A page of recent changes has few bytes per series, so their number determines how long it blocks. */
+const PAGE_SERIES_MAX = 2000;
 const DAY_MS = 86_400_000;
 /** A task without a sample for this long has ended, and is evicted first. */
 const ENDED_MS = 300_000;
@@ -109,7 +111,7 @@ export class UsageHistory {
       .map((key) => key.slice(start.length));
   }
 
-  /** Returns about `bytesMax` of the steps that ended after `sinceMs`, starting after the series key `after`. */
+  /** Returns up to about `bytesMax` of the steps that ended after `sinceMs`, starting after the series key `after`. */
   changes(
     { sinceMs, after = '' }: { readonly sinceMs: number; readonly after?: string | undefined },
     { nowMs, bytesMax }: { readonly nowMs: number; readonly bytesMax: number },
@@ -131,7 +133,7 @@ export class UsageHistory {
         packed.push({ key, ...(fine && { fine }), ...(coarse && { coarse }) });
         bytes += key.length + (fine?.codes.byteLength ?? 0) + (coarse?.codes.byteLength ?? 0);
       }
-      if (bytes >= bytesMax) {
+      if (bytes >= bytesMax || packed.length >= PAGE_SERIES_MAX) {
         return { ...head, series: packed, next: key };
       }
     }
