@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { runSteps } from '@skep/kernel';
 import type { Node } from '@skep/model';
 import { Store } from '@skep/store';
 
@@ -21,7 +22,7 @@ function findingsOf(ports: string, published: Record<string, number[]>, kind = '
     },
   })) as unknown as ServiceState[];
   const { value } = new Store().plan(
-    (tx) => checkNodes({ tx, nodes: [node], services } as unknown as ClusterState),
+    (tx) => runSteps(checkNodes({ tx, nodes: [node], services } as unknown as ClusterState)),
     {
       nowMs: 1,
     },

@@ -1,3 +1,4 @@
+import type { Steps } from '@skep/kernel';
 import { failoverSettingsOf, type Node, type Subject } from '@skep/model';
 import {
   conditionReasons,
@@ -12,7 +13,7 @@ import {
 } from '@skep/reasons';
 
 import type { CheckResult, ClusterState } from '../check.ts';
-import { domainStates, domainSubjects } from '../domains/domain-states.ts';
+import { domainStatesInSteps, domainSubjects } from '../domains/domain-states.ts';
 import { openAlertKeys, type Finding } from '../finding.ts';
 import { CLUSTER, nodeSubject, serviceSubject } from '../subjects.ts';
 import { MINUTE_MS } from '../time.ts';
@@ -20,12 +21,15 @@ import { MINUTE_MS } from '../time.ts';
 /** A node has a minute to reconnect, for example after an election. */
 const ALERT = { holdMs: MINUTE_MS };
 
-export function checkNodes(state: ClusterState): CheckResult {
+const isProxyReason = ({ code }: Reason): boolean => code.startsWith('node.proxy');
+
+export function* checkNodes(state: ClusterState): Steps<CheckResult> {
   const { nodes } = state;
-  let domains: Subject[] | undefined;
+  const hasProxyProblem = nodes.some((node) => conditionReasons(node).some(isProxyReason));
+  const domains = domainSubjects(hasProxyProblem ? yield* domainStatesInSteps(state) : []);
   const findingsOf = (node: Node, reason: Reason): Finding | Finding[] => {
-    if (reason.code.startsWith('node.proxy')) {
-      return conditionFinding(node, reason, (domains ??= domainSubjects(domainStates(state))));
+    if (isProxyReason(reason)) {
+      return conditionFinding(node, reason, domains);
     }
     if (reason.code === 'node.imageGcFailed') {
       // The alert about the disk's usage already covers it.

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { deploy, setUp } from '../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec } from '../../cluster/loops/testing/mini-cluster.ts';
 
-/** Returns how many tasks each step reads, when two checks need the states of the domains. */
+/** Returns how many tasks each step reads, when a proxy has failed and two checks need the states of the domains. */
 async function taskReadsOfSteps(serviceCount: number): Promise<number[]> {
   const cluster = setUp(1);
   cluster.loops.stop();
@@ -13,13 +13,17 @@ async function taskReadsOfSteps(serviceCount: number): Promise<number[]> {
     const labels = { 'skep.domain': `s${String(index)}.test`, 'skep.domain.port': '80' };
     deploy(cluster, aSpec(`s${String(index)}`, 0, { labels }));
   }
+  const conditions = [{ kind: 'proxyFailed' as const, params: {}, sinceMs: 1 }];
+  const nodes = cluster.view
+    .list('node')
+    .map((node) => ({ ...node, status: { ...node.status, conditions } }));
   const steps = evaluateInSteps(
-    { first: CHECKS.domains, second: CHECKS.domains },
+    { nodes: CHECKS.nodes, domains: CHECKS.domains },
     {
       tx: cluster.view,
       nowMs: cluster.nowMs,
       isLeader: true,
-      nodes: [],
+      nodes,
       services: [],
       nodeOf: () => undefined,
       expiryOf: () => undefined,
@@ -32,7 +36,7 @@ async function taskReadsOfSteps(serviceCount: number): Promise<number[]> {
   while (next?.done !== true) {
     reads.push((await countReads(step)).byQuery['tasksByService'] ?? 0);
   }
-  expect(next.value.checks.map(({ checked }) => checked)).toEqual([serviceCount, serviceCount]);
+  expect(next.value.checks.map(({ checked }) => checked)).toEqual([1, serviceCount]);
   return reads;
 }
 
