@@ -1,4 +1,6 @@
 import {
+  DATA_DIRECTORIES_LABEL,
+  IMAGE_WATCH_LABEL,
   STACK_LABEL,
   claimedDomainsOf,
   compareTaskStates,
@@ -25,6 +27,9 @@ import {
   type Task,
   type TaskSpec,
 } from '@skep/model';
+import { hasAutoscaleLabels } from '@skep/model/autoscale-labels';
+import { STANDBYS_LABEL, VOLUME_SIZE_LABEL } from '@skep/model/replication';
+import { SLEEP_LABEL } from '@skep/model/sleep';
 
 import { isNamed, nameOf, type Kind, type ObjectOf } from './objects.ts';
 
@@ -43,6 +48,8 @@ const ifLive =
     service.pendingDelete === true ? undefined : keysOf(service);
 
 const stackOf = ({ spec }: Service | Network | Secret | Config): Keys => spec.labels?.[STACK_LABEL];
+
+const hasLabel = ({ spec }: Service, label: string): boolean => spec.labels?.[label] !== undefined;
 
 /** The prefix of a name, whether or not that project exists. */
 const prefixOf = (name: string): string => projectOfName(name, () => true);
@@ -128,6 +135,16 @@ const INDEXES = {
     sidecarTarget: ifLive(({ spec }) => sidecarTargetOf(spec.task)),
     /** The volumes that its first slot mounts under the current or the last good spec. */
     volume: ifLive(firstSlotVolumesOf),
+    // The services that a feature's controller must check: those with its label, valid or not, or with its state.
+    usesAutoscaling: ifLive(({ spec }) => when(hasAutoscaleLabels(spec))),
+    usesDataDirectories: ifLive((service) => when(hasLabel(service, DATA_DIRECTORIES_LABEL))),
+    usesImageWatch: ifLive((service) =>
+      when(hasLabel(service, IMAGE_WATCH_LABEL) || service.redeploy !== undefined),
+    ),
+    usesSleep: ifLive((service) => when(hasLabel(service, SLEEP_LABEL) || service.sleeping !== undefined)),
+    usesStagedUpdate: ({ stagedUpdate }): Keys => when(stagedUpdate !== undefined),
+    usesVolumeSets: (service): Keys =>
+      when(hasLabel(service, STANDBYS_LABEL) || hasLabel(service, VOLUME_SIZE_LABEL)),
   },
   network: {
     stack: stackOf,

@@ -25,7 +25,7 @@ const FULL_SHARES = { from: 0.1, until: 0.15 };
 export type SetFacts = Omit<PromotionContext, 'tx' | 'index'>;
 
 export const usesVolumeSets = (tx: ReadTx): boolean =>
-  tx.list('volumeSet').length > 0 || tx.list('service').some(wantsSet);
+  tx.count('volumeSet') > 0 || tx.find('service', 'usesVolumeSets').some(wantsSet);
 
 /** One pass over all volume sets. It writes nothing while they are healthy, however much data they replicate. */
 export function planSets(tx: WriteTx, facts: SetFacts): void {

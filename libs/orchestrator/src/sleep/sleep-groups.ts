@@ -17,25 +17,26 @@ const keyOf = ({ id, spec }: Service): string => spec.labels?.[STACK_LABEL] ?? `
 
 export const hasSleepLabel = ({ spec }: Service): boolean => sleepAfterMsOf(spec) !== undefined;
 
-export function sleepGroupsOf(tx: ReadTx, onlyKey?: string): SleepGroup[] {
-  // The key of a service without a stack is its ID after a slash.
-  const candidates =
-    onlyKey === undefined
-      ? tx.list('service')
-      : [tx.find('service', 'stack', onlyKey), tx.get('service', onlyKey.slice(1)) ?? []].flat();
-  const services = candidates.filter(({ pendingDelete }) => pendingDelete !== true);
-  const isSleeper = (service: Service): boolean => service.sleeping !== undefined || hasSleepLabel(service);
-  const keys = new Set(onlyKey === undefined ? services.filter(isSleeper).map(keyOf) : [onlyKey]);
-  const groups = Map.groupBy(keys.size === 0 ? [] : services.filter((each) => keys.has(keyOf(each))), keyOf);
-  return [...groups].map(([key, all]) => {
-    const sleepers = all.filter(isSleeper);
-    const members = new Set([...sleepers, ...sleepers.flatMap(({ spec }) => tx.sidecarsOf(spec.name))]);
-    return { key, members: [...members], others: all.filter((service) => !members.has(service)) };
-  });
+const isSleeper = (service: Service): boolean => service.sleeping !== undefined || hasSleepLabel(service);
+
+export function sleepGroupsOf(tx: ReadTx): SleepGroup[] {
+  const sleepers = tx.find('service', 'usesSleep').filter(isSleeper);
+  const byKey = new Map(sleepers.map((service) => [keyOf(service), service]));
+  return [...byKey.values()].flatMap((service) => sleepGroupOf(tx, service) ?? []);
 }
 
-export const sleepGroupOf = (tx: ReadTx, service: Service): SleepGroup | undefined =>
-  sleepGroupsOf(tx, keyOf(service))[0];
+export function sleepGroupOf(tx: ReadTx, service: Service): SleepGroup | undefined {
+  const stack = service.spec.labels?.[STACK_LABEL];
+  const candidates =
+    stack === undefined ? [tx.get('service', service.id) ?? []].flat() : tx.find('service', 'stack', stack);
+  const key = keyOf(service);
+  const all = candidates.filter((each) => each.pendingDelete !== true && keyOf(each) === key);
+  const sleepers = all.filter(isSleeper);
+  const members = new Set([...sleepers, ...sleepers.flatMap(({ spec }) => tx.sidecarsOf(spec.name))]);
+  return all.length === 0
+    ? undefined
+    : { key, members: [...members], others: all.filter((each) => !members.has(each)) };
+}
 
 export const routeIdsOf = (service: Service): string[] =>
   servedRoutesOf(service).map(({ name }) => routeIdOf(service.id, name));

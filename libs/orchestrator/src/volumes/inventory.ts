@@ -134,8 +134,8 @@ function dropAbsent(tx: WriteTx, index: VolumeIndex, copy: Volume): boolean {
 export function unsearchedDirectories(tx: ReadTx): string[] {
   const index = new VolumeIndex(tx);
   const paths = tx
-    .list('service')
-    .filter((service) => service.pendingDelete !== true && !isGlobal(service))
+    .find('service', 'usesDataDirectories')
+    .filter((service) => !isGlobal(service))
     .flatMap((service) => serviceClaims(service).filter(isNodeLocal))
     .map(({ name }) => name)
     .filter((name) => isDataDirectory(name) && !index.isKnown(name));

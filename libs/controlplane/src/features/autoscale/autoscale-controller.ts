@@ -45,7 +45,7 @@ export class AutoscaleController implements Controller {
     const histories = new Map<string, AutoscaleHistory>();
     const decisions = new Map<Service, Decision>();
     this.#ports.view((tx) => {
-      for (const service of tx.list('service')) {
+      for (const service of tx.find('service', 'usesAutoscaling')) {
         const { history, decision } = this.#evaluate(tx, service) ?? {};
         if (history !== undefined) {
           histories.set(service.id, history);

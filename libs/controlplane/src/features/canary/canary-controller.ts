@@ -53,16 +53,13 @@ export class CanaryController implements Controller {
     const { clock } = this.#ports;
     const steps = new Map<string, Step>();
     const decisions = this.#ports.view((tx) =>
-      tx
-        .list('service')
-        .filter(({ stagedUpdate }) => stagedUpdate !== undefined)
-        .flatMap((service) => {
-          const step = this.#stepOf(service);
-          steps.set(service.id, step);
-          const traffic = step.window.read(clock.monotonicMs());
-          const decision = advanceStage({ tx, service, traffic, nowMs: clock.nowMs() });
-          return decision === undefined ? [] : { service, decision };
-        }),
+      tx.find('service', 'usesStagedUpdate').flatMap((service) => {
+        const step = this.#stepOf(service);
+        steps.set(service.id, step);
+        const traffic = step.window.read(clock.monotonicMs());
+        const decision = advanceStage({ tx, service, traffic, nowMs: clock.nowMs() });
+        return decision === undefined ? [] : { service, decision };
+      }),
     );
     this.#steps = steps;
     await Promise.all(decisions.map(({ service, decision }) => this.#commit(service, decision)));

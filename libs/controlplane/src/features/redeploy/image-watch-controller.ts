@@ -66,7 +66,7 @@ export class ImageWatchController implements Controller {
       return TICK_MS;
     }
     const groups = this.#ports.view(watchGroups);
-    const services = this.#ports.view((tx) => tx.list('service'));
+    const services = this.#ports.view((tx) => tx.find('service', 'usesImageWatch'));
     prune(this.#polls, groups, ({ key }) => key);
     prune(this.#pausedUntilMs, groups, ({ account }) => account);
     prune(this.#failing, services, ({ id }) => id);
@@ -85,7 +85,7 @@ export class ImageWatchController implements Controller {
       const setting = watchSettingOf(service);
       if (setting.type === 'invalid') {
         await this.#recorder.fail(service, setting.message, this.#ports.clock.nowMs());
-      } else if (setting.type === 'off' && service.redeploy !== undefined && service.pendingDelete !== true) {
+      } else if (setting.type === 'off' && service.redeploy !== undefined) {
         await this.#recorder.clear(service);
       }
     }

@@ -71,7 +71,7 @@ export interface WatchGroup {
 
 export function watchGroups(tx: ReadTx): WatchGroup[] {
   const groups = new Map<string, WatchGroup>();
-  for (const service of tx.list('service')) {
+  for (const service of tx.find('service', 'usesImageWatch')) {
     const setting = watchSettingOf(service);
     if (setting.type === 'on') {
       const { tag, range, isReportOnly, intervalMs } = setting;
