@@ -1,11 +1,11 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 
 import { testSize } from '@skep/kernel/testing';
-import { mustCall, waitUntil } from '@skep/lab';
+import { must, mustCall, waitUntil } from '@skep/lab';
 
 import { runningContainers, taskIds, waitSettled } from './cluster-view.ts';
 import { databaseService } from './database-stack.ts';
@@ -16,6 +16,8 @@ import { createWeb, webTasks } from './traffic/web-service.ts';
 /** The availability budgets: a network interruption restarts nothing, and a lost control connection fails no request. */
 const HOSTS = Array.from({ length: testSize({ gate: 5, soak: 30 }) }, (_, index) => `h${String(index + 1)}`);
 const INTERRUPTION_MS = testSize({ gate: 6_000, soak: 60_000 });
+/** Longer than the heartbeat timeout, so that the agents close their sessions. */
+const STALL_MS = testSize({ gate: 20_000, soak: 60_000 });
 /** h2 and h3 are workers until the last tests. */
 const MANAGERS = ['h1', 'h2', 'h3'];
 
@@ -93,6 +95,13 @@ async function expectSameContainers(
   expect(await runningContainers(lab.hosts)).toEqual(before);
 }
 
+function expectNoFailedRequest(traffic: Awaited<ReturnType<typeof trafficDuring>>): void {
+  for (const [kind, { failed, succeeded }] of Object.entries(traffic)) {
+    expect(failed, kind).toEqual({});
+    expect(succeeded, kind).toBeGreaterThan(50);
+  }
+}
+
 async function expectHarmlessControlCut(group: readonly string[], observer: string): Promise<void> {
   const { lab } = fixture;
   const entryHosts = [...new Set([observer, worker, ...group])];
@@ -100,10 +109,19 @@ async function expectHarmlessControlCut(group: readonly string[], observer: stri
   const before = await taskIds(lab);
   const traffic = await trafficDuring(lab, entryHosts, () => expectSameContainers(group, observer, true));
   expect((await taskIds(lab)).filter((id) => !before.includes(id))).toEqual([]);
-  for (const [kind, { failed, succeeded }] of Object.entries(traffic)) {
-    expect(failed, kind).toEqual({});
-    expect(succeeded, kind).toBeGreaterThan(50);
-  }
+  expectNoFailedRequest(traffic);
+}
+
+/** Stops only the main thread of a manager, as a long garbage collection does. Its Raft thread keeps the leadership. */
+async function stallMainThread(host: string): Promise<void> {
+  const program = `
+import ctypes, sys, time
+PTRACE_SEIZE, PTRACE_INTERRUPT = 0x4206, 0x4207
+for request in PTRACE_SEIZE, PTRACE_INTERRUPT:
+    assert ctypes.CDLL(None).ptrace(request, int(sys.argv[1]), None, None) == 0
+time.sleep(int(sys.argv[2]) / 1000)`;
+  const pid = fixture.lab.host(host).manager?.pid;
+  await must(['python3', '-c', program, String(pid), String(STALL_MS)], { timeoutMs: 2 * STALL_MS });
 }
 
 describe('with one manager', () => {
@@ -142,5 +160,22 @@ describe('with three managers', () => {
   ])('%s', async (_, expectBudget) => {
     const leader = await fixture.leader('h1');
     await expectBudget([leader], leader === 'h1' ? 'h2' : 'h1');
+  });
+
+  test("no request fails and no task is created while the leader's main thread is stalled", async () => {
+    const { lab } = fixture;
+    await untilServed(lab, MANAGERS);
+    const [containers, tasks] = [await runningContainers(lab.hosts), await taskIds(lab)];
+    const sessions = (): number =>
+      readFileSync(lab.host(worker).paths.agentLog, 'utf8').split('manager session opened').length;
+    const [leader, sessionsBefore] = [await fixture.leader('h1'), sessions()];
+    const traffic = await trafficDuring(lab, MANAGERS, async () => {
+      await stallMainThread(leader);
+      await waitSettled(lab);
+    });
+    expect(sessions()).toBeGreaterThan(sessionsBefore);
+    expect(await runningContainers(lab.hosts)).toEqual(containers);
+    expect((await taskIds(lab)).filter((id) => !tasks.includes(id))).toEqual([]);
+    expectNoFailedRequest(traffic);
   });
 });
