@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -5,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 
 import { testSize } from '@skep/kernel/testing';
-import { must, mustCall, waitUntil } from '@skep/lab';
+import { mustCall, waitUntil } from '@skep/lab';
 
 import { runningContainers, taskIds, waitSettled } from './cluster-view.ts';
 import { databaseService } from './database-stack.ts';
@@ -16,8 +18,6 @@ import { createWeb, webTasks } from './traffic/web-service.ts';
 /** The availability budgets: a network interruption restarts nothing, and a lost control connection fails no request. */
 const HOSTS = Array.from({ length: testSize({ gate: 5, soak: 30 }) }, (_, index) => `h${String(index + 1)}`);
 const INTERRUPTION_MS = testSize({ gate: 6_000, soak: 60_000 });
-/** Longer than the heartbeat timeout, so that the agents close their sessions. */
-const STALL_MS = testSize({ gate: 20_000, soak: 60_000 });
 /** h2 and h3 are workers until the last tests. */
 const MANAGERS = ['h1', 'h2', 'h3'];
 
@@ -112,16 +112,37 @@ async function expectHarmlessControlCut(group: readonly string[], observer: stri
   expectNoFailedRequest(traffic);
 }
 
-/** Stops only the main thread of a manager, as a long garbage collection does. Its Raft thread keeps the leadership. */
-async function stallMainThread(host: string): Promise<void> {
+/** Stops only the main thread of a manager during `work`, as a long garbage collection or a deadlock does. */
+async function withStalledMainThread(host: string, work: () => Promise<unknown>): Promise<void> {
   const program = `
-import ctypes, sys, time
+import ctypes, sys
 PTRACE_SEIZE, PTRACE_INTERRUPT = 0x4206, 0x4207
 for request in PTRACE_SEIZE, PTRACE_INTERRUPT:
     assert ctypes.CDLL(None).ptrace(request, int(sys.argv[1]), None, None) == 0
-time.sleep(int(sys.argv[2]) / 1000)`;
-  const pid = fixture.lab.host(host).manager?.pid;
-  await must(['python3', '-c', program, String(pid), String(STALL_MS)], { timeoutMs: 2 * STALL_MS });
+sys.stdin.read()`;
+  const pid = String(fixture.lab.host(host).manager?.pid);
+  const tracer = spawn('python3', ['-c', program, pid], { stdio: ['pipe', 'inherit', 'inherit'] });
+  const exited = once(tracer, 'exit');
+  try {
+    await expect.poll(() => readFileSync(`/proc/${pid}/status`, 'utf8')).toContain('tracing stop');
+    await work();
+  } finally {
+    tracer.stdin.end();
+    await exited;
+  }
+}
+
+async function expectHarmlessStall(leader: string, work: () => Promise<unknown>): Promise<void> {
+  const { lab } = fixture;
+  await untilServed(lab, MANAGERS);
+  const [containers, tasks] = [await runningContainers(lab.hosts), await taskIds(lab)];
+  const traffic = await trafficDuring(lab, MANAGERS, async () => {
+    await withStalledMainThread(leader, work);
+    await waitSettled(lab);
+  });
+  expect(await runningContainers(lab.hosts)).toEqual(containers);
+  expect((await taskIds(lab)).filter((id) => !tasks.includes(id))).toEqual([]);
+  expectNoFailedRequest(traffic);
 }
 
 describe('with one manager', () => {
@@ -162,20 +183,23 @@ describe('with three managers', () => {
     await expectBudget([leader], leader === 'h1' ? 'h2' : 'h1');
   });
 
-  test("no request fails and no task is created while the leader's main thread is stalled", async () => {
-    const { lab } = fixture;
-    await untilServed(lab, MANAGERS);
-    const [containers, tasks] = [await runningContainers(lab.hosts), await taskIds(lab)];
-    const sessions = (): number =>
-      readFileSync(lab.host(worker).paths.agentLog, 'utf8').split('manager session opened').length;
-    const [leader, sessionsBefore] = [await fixture.leader('h1'), sessions()];
-    const traffic = await trafficDuring(lab, MANAGERS, async () => {
-      await stallMainThread(leader);
-      await waitSettled(lab);
+  test('a leader whose main thread stalls for 10 seconds stays the leader, and replaces no task', async () => {
+    const leader = await fixture.leader('h1');
+    await expectHarmlessStall(leader, () => delay(10_000));
+    expect(await fixture.leader('h1')).toBe(leader);
+  });
+
+  test('another manager replaces a leader whose main thread hangs, and replaces no task', async () => {
+    const leader = await fixture.leader('h1');
+    const other = leader === 'h1' ? 'h2' : 'h1';
+    const acceptsChanges = async (): Promise<boolean> =>
+      (await fixture.docker(other, 'node', 'update', '--label-add', 'stall=over', worker)).exitCode === 0;
+    await expectHarmlessStall(leader, async () => {
+      await waitUntil('a change succeeds', acceptsChanges, { timeoutMs: 90_000, everyMs: 1000 });
+      // The new leader has time to give up on nodes.
+      await delay(10_000);
+      expect(await reportsLostNode(other)).toBe(false);
     });
-    expect(sessions()).toBeGreaterThan(sessionsBefore);
-    expect(await runningContainers(lab.hosts)).toEqual(containers);
-    expect((await taskIds(lab)).filter((id) => !tasks.includes(id))).toEqual([]);
-    expectNoFailedRequest(traffic);
+    expect(await fixture.leader(leader)).not.toBe(leader);
   });
 });

@@ -141,6 +141,7 @@ class RaftClient implements RaftHandle {
         this.#onResponse(event.id, event.value, event.error);
         break;
       case 'status':
+        this.#post({ op: 'statusReceived' });
         this.#setStatus(event.status);
         break;
       case 'snapshotNeeded':

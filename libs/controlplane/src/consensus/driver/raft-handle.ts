@@ -179,3 +179,6 @@ export interface SnapshotPolicy {
   /** Snapshot files to retain besides the newest. At least one is always retained. */
   readonly keepOldSnapshots?: number | undefined;
 }
+
+/** `slower`: another member would be a better leader. `unable`: this member cannot serve as the leader. */
+export type Fitness = 'fit' | 'slower' | 'unable';

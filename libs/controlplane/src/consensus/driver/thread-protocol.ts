@@ -39,6 +39,8 @@ export type ThreadCommand =
       readonly term: number | undefined;
     }
   | { readonly op: 'applied'; readonly logIndex: number }
+  /** Shows that an idle main thread is not hung. */
+  | { readonly op: 'statusReceived' }
   | { readonly op: 'setSnapshotPolicy'; readonly policy: SnapshotPolicy }
   /** Nodes that may join the group. */
   | { readonly op: 'admit'; readonly nodeIds: readonly string[] }

@@ -16,6 +16,7 @@ import { Snapshotter } from '../storage/snapshotter.ts';
 import { packEntries, unpackItems, type ThreadCommand, type ThreadEvent } from '../thread-protocol.ts';
 import { ApplyWindow } from './apply-window.ts';
 import { CommitBatcher } from './commit-batcher.ts';
+import { LeaderHandover } from './leader-handover.ts';
 import { LeaderStall } from './leader-stall.ts';
 import { PendingProposals, lostProposalError } from './pending-proposals.ts';
 import { PendingRequests } from './pending-requests.ts';
@@ -58,6 +59,7 @@ export class RaftLoop {
     return leader === undefined ? undefined : probeForStall(leader.addr);
   });
   readonly #reads: ReadRequests;
+  readonly handover: LeaderHandover;
   readonly requests = new PendingRequests();
   readonly snapshotter: Snapshotter;
   #isScheduled = false;
@@ -70,9 +72,9 @@ export class RaftLoop {
     this.#node = options.node;
     const { node, wal, snapshots, logger } = options;
     const health = this.#health;
-    const { electionTicks, onChange } = options;
     const nowMs = (): number => performance.now();
-    this.#disk = new DiskMonitor({ node, health, logger, electionTicks, nowMs, onChange });
+    this.#disk = new DiskMonitor({ node, health, logger, nowMs, onChange: options.onChange });
+    this.handover = new LeaderHandover(node, logger);
     this.#writer = new LogWriter({
       wal,
       snapshots,
@@ -137,7 +139,7 @@ export class RaftLoop {
     if (!this.#leaderStall.tick()) {
       this.#node.tick();
     }
-    this.#disk.tick();
+    this.handover.tick(this.#disk.tick());
     this.#ticksWithoutLeadership = this.#node.isLeader ? 0 : this.#ticksWithoutLeadership + 1;
     if (this.#ticksWithoutLeadership > this.#options.electionTicks * 2 && this.#proposals.size > 0) {
       const lost = new SwarmError(

@@ -300,7 +300,10 @@ class RaftThread {
   }
 
   onCommand(command: ThreadCommand): void {
+    this.#loop.handover.onCommand();
     switch (command.op) {
+      case 'statusReceived':
+        break;
       case 'propose':
       case 'applied':
       case 'snapshot':

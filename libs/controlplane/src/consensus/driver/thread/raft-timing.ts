@@ -23,3 +23,6 @@ export const INFLIGHT_MESSAGES_MAX = 8;
 export const STALL_PROBE_TICKS = 5;
 /** The longest extension of the election timeout for a leader that is stalled, but has not crashed. */
 export const STALL_GRACE_TICKS = 30;
+
+/** The main thread counts as hung after 30 s without a command. It acknowledges the status every few seconds. */
+export const HUNG_TICKS = 600;
