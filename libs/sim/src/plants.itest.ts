@@ -85,7 +85,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   followerSamplesUsage: ['controllers', 1, 'anytime_onlyLeaderSamples'],
   discardFetchedUsage: ['controllers', 1, 'anytime_newLeaderHasHistory'],
   discardUsageBackfill: ['controllers', 19, 'eventually_usageIsReplicated'],
-  forgetInstallation: ['controllers', 6, 'anytime_upgradeLimitHolds'],
+  forgetInstallation: ['controllers', 13, 'anytime_upgradeLimitHolds'],
   noTakeover: ['controllers', 1, 'eventually_upgradeCompletes'],
   forgetDeployedCommit: ['controllers', 2, 'anytime_oneDeployPerCommit'],
   fetchFromStaleMirror: ['controllers', 2, 'anytime_commitsDeployInOrder'],
