@@ -1,7 +1,7 @@
 import { Prng } from '@skep/kernel';
 import { RAFT_CONFIG_DEFAULTS, RaftNode, bootstrapState } from '@skep/raft';
 import { pino } from 'pino';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 
 import { LeaderHandover } from './leader-handover.ts';
 import { ELECTION_TICKS, HUNG_TICKS } from './raft-timing.ts';
@@ -10,7 +10,7 @@ import { ELECTION_TICKS, HUNG_TICKS } from './raft-timing.ts';
 class Group {
   /** The IDs of the members whose main thread sends no commands. */
   readonly hung = new Set<number>();
-  readonly #members: { readonly node: RaftNode; readonly handover: LeaderHandover }[];
+  readonly members: { readonly node: RaftNode; readonly handover: LeaderHandover }[];
 
   constructor(size: number) {
     const members = Array.from({ length: size }, (_, i) => ({
@@ -18,20 +18,20 @@ class Group {
       nodeId: `n${i + 1}`,
       addr: '',
     }));
-    this.#members = members.map(({ raftId }) => {
+    this.members = members.map(({ raftId }) => {
       const config = { raftId, random: new Prng(raftId), electionTicks: ELECTION_TICKS };
       const node = new RaftNode({ ...RAFT_CONFIG_DEFAULTS, ...config }, bootstrapState(members));
       return { node, handover: new LeaderHandover(node, pino({ level: 'silent' })) };
     });
     this.#settle();
-    this.#members[0]!.node.campaign();
+    this.members[0]!.node.campaign();
     this.#settle();
   }
 
   /** Returns the ID of the leader after the ticks. */
   run(ticks: number): number | undefined {
     for (let tick = 0; tick < ticks; tick += 1) {
-      for (const { node, handover } of this.#members) {
+      for (const { node, handover } of this.members) {
         if (!this.hung.has(node.raftId)) {
           handover.onCommand();
         }
@@ -40,11 +40,11 @@ class Group {
       }
       this.#settle();
     }
-    return this.#members.find(({ node }) => node.isLeader)?.node.raftId;
+    return this.members.find(({ node }) => node.isLeader)?.node.raftId;
   }
 
   #settle(): void {
-    const nodes = this.#members.map(({ node }) => node);
+    const nodes = this.members.map(({ node }) => node);
     for (let node; (node = nodes.find((each) => each.hasReady())) !== undefined;) {
       const ready = node.ready();
       node.advance();
@@ -81,4 +81,15 @@ test('the only manager stays the leader', () => {
   const group = new Group(1);
   group.hung.add(1);
   expect(group.run(2 * HUNG_TICKS)).toBe(1);
+});
+
+test('a slower leader repeats a failed transfer at once only after a reset', () => {
+  const { node, handover } = new Group(3).members[0]!;
+  const transfer = vi.spyOn(node, 'transferLeadership').mockReturnValue();
+  handover.tick('slower');
+  handover.tick('slower');
+  expect(transfer).toHaveBeenCalledTimes(1);
+  handover.resetRetry();
+  handover.tick('slower');
+  expect(transfer).toHaveBeenCalledTimes(2);
 });

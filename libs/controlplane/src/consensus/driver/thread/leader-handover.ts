@@ -15,7 +15,7 @@ const TRANSFER_RETRY_TICKS = 600;
 export class LeaderHandover {
   readonly #node: RaftNode;
   readonly #logger: Logger;
-  #fitness: Fitness = 'fit';
+  #isUnable = false;
   #ticksSinceTransfer = Number.MAX_SAFE_INTEGER;
   #ticksSinceCommand = 0;
 
@@ -27,6 +27,11 @@ export class LeaderHandover {
   /** Records that the main thread is running. */
   onCommand(): void {
     this.#ticksSinceCommand = 0;
+  }
+
+  /** Allows the next transfer at once, because an earlier one was for another fault. */
+  resetRetry(): void {
+    this.#ticksSinceTransfer = Number.MAX_SAFE_INTEGER;
   }
 
   tick(disk: Fitness): void {
@@ -41,18 +46,15 @@ export class LeaderHandover {
         'the main thread stopped responding; this manager cannot be leader until it does',
       );
     }
-    this.#setFitness(isHung ? 'unable' : disk);
-    if (node.isLeader && this.#fitness !== 'fit') {
+    const isUnable = isHung || disk === 'unable';
+    if (isUnable !== this.#isUnable) {
+      this.#isUnable = isUnable;
+      node.setCampaignDisabled(isUnable);
+      this.resetRetry();
+    }
+    if (node.isLeader && (isUnable || disk === 'slower')) {
       this.#yieldLeadership();
     }
-  }
-
-  #setFitness(fitness: Fitness): void {
-    if ((fitness === 'unable') !== (this.#fitness === 'unable')) {
-      this.#ticksSinceTransfer = Number.MAX_SAFE_INTEGER;
-      this.#node.setCampaignDisabled(fitness === 'unable');
-    }
-    this.#fitness = fitness;
   }
 
   #yieldLeadership(): void {
@@ -66,7 +68,7 @@ export class LeaderHandover {
       }
     }
     const hasTransferFailed = this.#ticksSinceTransfer === 0 || this.#ticksSinceTransfer > ELECTION_TICKS;
-    if (this.#fitness === 'unable' && hasTransferFailed) {
+    if (this.#isUnable && hasTransferFailed) {
       node.stepDown();
     }
   }

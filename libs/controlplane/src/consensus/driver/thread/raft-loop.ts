@@ -73,8 +73,12 @@ export class RaftLoop {
     const { node, wal, snapshots, logger } = options;
     const health = this.#health;
     const nowMs = (): number => performance.now();
-    this.#disk = new DiskMonitor({ node, health, logger, nowMs, onChange: options.onChange });
     this.handover = new LeaderHandover(node, logger);
+    const onChange = (): void => {
+      this.handover.resetRetry();
+      options.onChange();
+    };
+    this.#disk = new DiskMonitor({ node, health, logger, nowMs, onChange });
     this.#writer = new LogWriter({
       wal,
       snapshots,
