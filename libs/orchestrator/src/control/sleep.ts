@@ -27,7 +27,7 @@ export function wakeService(tx: WriteTx, ref: string): Service[] {
   const service = resolveService(tx, ref);
   assertNotStopped(service, `wake ${service.spec.name}`);
   const group = sleepGroupOf(tx, service);
-  if (group?.members.includes(service) !== true) {
+  if (!group.members.includes(service)) {
     throw new SwarmError(
       'failed_precondition',
       `service ${service.spec.name} does not sleep, because it has no label ${SLEEP_LABEL}`,

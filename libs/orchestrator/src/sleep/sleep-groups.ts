@@ -22,20 +22,16 @@ const isSleeper = (service: Service): boolean => service.sleeping !== undefined 
 export function sleepGroupsOf(tx: ReadTx): SleepGroup[] {
   const sleepers = tx.find('service', 'usesSleep').filter(isSleeper);
   const byKey = new Map(sleepers.map((service) => [keyOf(service), service]));
-  return [...byKey.values()].flatMap((service) => sleepGroupOf(tx, service) ?? []);
+  return [...byKey.values()].map((service) => sleepGroupOf(tx, service));
 }
 
-export function sleepGroupOf(tx: ReadTx, service: Service): SleepGroup | undefined {
+export function sleepGroupOf(tx: ReadTx, service: Service): SleepGroup {
   const stack = service.spec.labels?.[STACK_LABEL];
-  const candidates =
-    stack === undefined ? [tx.get('service', service.id) ?? []].flat() : tx.find('service', 'stack', stack);
-  const key = keyOf(service);
-  const all = candidates.filter((each) => each.pendingDelete !== true && keyOf(each) === key);
+  const candidates = stack === undefined ? [service] : tx.find('service', 'stack', stack);
+  const all = candidates.filter(({ pendingDelete }) => pendingDelete !== true);
   const sleepers = all.filter(isSleeper);
   const members = new Set([...sleepers, ...sleepers.flatMap(({ spec }) => tx.sidecarsOf(spec.name))]);
-  return all.length === 0
-    ? undefined
-    : { key, members: [...members], others: all.filter((each) => !members.has(each)) };
+  return { key: keyOf(service), members: [...members], others: all.filter((each) => !members.has(each)) };
 }
 
 export const routeIdsOf = (service: Service): string[] =>
