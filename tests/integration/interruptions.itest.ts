@@ -95,7 +95,13 @@ async function expectSameContainers(
   expect(await runningContainers(lab.hosts)).toEqual(before);
 }
 
-function expectNoFailedRequest(traffic: Awaited<ReturnType<typeof trafficDuring>>): void {
+/** No request through `entryHosts` fails during `fault`, and no task is created. */
+async function expectHarmless(entryHosts: readonly string[], fault: () => Promise<void>): Promise<void> {
+  const { lab } = fixture;
+  await untilServed(lab, entryHosts);
+  const before = await taskIds(lab);
+  const traffic = await trafficDuring(lab, entryHosts, fault);
+  expect((await taskIds(lab)).filter((id) => !before.includes(id))).toEqual([]);
   for (const [kind, { failed, succeeded }] of Object.entries(traffic)) {
     expect(failed, kind).toEqual({});
     expect(succeeded, kind).toBeGreaterThan(50);
@@ -103,13 +109,8 @@ function expectNoFailedRequest(traffic: Awaited<ReturnType<typeof trafficDuring>
 }
 
 async function expectHarmlessControlCut(group: readonly string[], observer: string): Promise<void> {
-  const { lab } = fixture;
   const entryHosts = [...new Set([observer, worker, ...group])];
-  await untilServed(lab, entryHosts);
-  const before = await taskIds(lab);
-  const traffic = await trafficDuring(lab, entryHosts, () => expectSameContainers(group, observer, true));
-  expect((await taskIds(lab)).filter((id) => !before.includes(id))).toEqual([]);
-  expectNoFailedRequest(traffic);
+  await expectHarmless(entryHosts, () => expectSameContainers(group, observer, true));
 }
 
 /** Stops only the main thread of a manager during `work`, as a long garbage collection or a deadlock does. */
@@ -134,15 +135,12 @@ sys.stdin.read()`;
 
 async function expectHarmlessStall(leader: string, work: () => Promise<unknown>): Promise<void> {
   const { lab } = fixture;
-  await untilServed(lab, MANAGERS);
-  const [containers, tasks] = [await runningContainers(lab.hosts), await taskIds(lab)];
-  const traffic = await trafficDuring(lab, MANAGERS, async () => {
+  const containers = await runningContainers(lab.hosts);
+  await expectHarmless(MANAGERS, async () => {
     await withStalledMainThread(leader, work);
     await waitSettled(lab);
   });
   expect(await runningContainers(lab.hosts)).toEqual(containers);
-  expect((await taskIds(lab)).filter((id) => !tasks.includes(id))).toEqual([]);
-  expectNoFailedRequest(traffic);
 }
 
 describe('with one manager', () => {
