@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-import { SwarmError, unwrap } from '@skep/kernel';
+import { SwarmError, isSwarmError, unwrap } from '@skep/kernel';
 import type { TaskMetrics } from '@skep/wire';
 
 import type {
@@ -415,9 +415,17 @@ export class ContainerManager implements ContainerApi {
       if (isAlive(status) || status === 'restarting' || !isPrunable(toSummary(entry))) {
         continue;
       }
-      reclaimedBytes += (await this.#sizes(entry)).writableBytes;
-      await this.#lifecycle.remove(entry);
-      ids.push(entry.record.id);
+      const { writableBytes } = await this.#sizes(entry);
+      try {
+        await this.#lifecycle.remove(entry);
+        reclaimedBytes += writableBytes;
+        ids.push(entry.record.id);
+      } catch (error) {
+        // It may have been started in the meantime.
+        if (!isSwarmError(error, 'failed_precondition')) {
+          throw error;
+        }
+      }
     }
     this.#context.events.publish({
       kind: 'container',

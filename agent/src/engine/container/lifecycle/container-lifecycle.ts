@@ -32,6 +32,7 @@ import { teardown } from '../process/teardown.ts';
 import { ContainerRemoval } from './container-removal.ts';
 import { ExitWaiters } from './exit-waiters.ts';
 import { decideRestart } from './restart-policy.ts';
+import { RestartTimers } from './restart-timers.ts';
 
 const STARTS_MAX = 6;
 const KILL_DEADLINE_MS = 15_000;
@@ -41,6 +42,13 @@ const EXIT_GRACE_MS = 500;
 
 const usesPlugin = ({ record }: ContainerEntry): boolean =>
   record.mounts.some(({ driver }) => isPluginDriver(driver));
+
+function requireRemovable({ record }: ContainerEntry): void {
+  const error = removalError(record);
+  if (error !== undefined) {
+    throw error;
+  }
+}
 
 /** Observes container starts and exits. */
 export interface LifecycleListener {
@@ -61,8 +69,7 @@ export class ContainerLifecycle {
   readonly #listeners: LifecycleListener[] = [];
   readonly #mutex = new KeyedMutex();
   readonly #limitStarts: Limiter = limitConcurrency(STARTS_MAX);
-  readonly #restartTimers = new Map<string, NodeJS.Timeout>();
-  readonly #backoffs = new Map<string, number>();
+  readonly #restartTimers = new RestartTimers();
   /** Containers that `restart` is stopping. They are exempt from auto-removal. */
   readonly #restarting = new Set<string>();
   readonly #removal: ContainerRemoval;
@@ -118,8 +125,11 @@ export class ContainerLifecycle {
 
   /** Starts a container. Returns false if it is already running. */
   async start(entry: ContainerEntry, files?: readonly InjectedFile[]): Promise<boolean> {
-    this.#cancelRestart(entry);
+    this.#restartTimers.cancel(entry.record.id);
     return this.#withStartLock(entry, async () => {
+      if (this.#isRemoved(entry)) {
+        throw new SwarmError('not_found', `No such container: ${entry.record.id}`);
+      }
       if (!needsStart(entry)) {
         return false;
       }
@@ -141,29 +151,23 @@ export class ContainerLifecycle {
    */
   async stop(entry: ContainerEntry, options: StopOptions = {}): Promise<boolean> {
     const { record } = entry;
-    if (record.state.status === 'restarting') {
-      await this.#ensureStopped(entry);
-      return true;
-    }
-    if (!isAlive(record.state.status)) {
-      return false;
-    }
     const signal = unwrap(parseSignal(options.signal ?? record.effective.stopSignal));
     const seconds =
       options.timeoutSeconds ?? record.config.stopTimeoutSeconds ?? STOP_TIMEOUT_SECONDS_DEFAULT;
-    await this.#context.containers.updateState(entry, { isStoppedByUser: true });
-    const exited = this.waiters.wait(record.id, ['exit', 'removed']);
-    exited.catch(() => undefined);
+    if (!(await this.#beginStop(entry))) {
+      return false;
+    }
     if (!isAlive(entry.record.state.status)) {
-      await this.#ensureStopped(entry);
+      await this.#settled(entry);
       return true;
     }
+    const exited = this.#nextExit(entry);
     await this.#terminate(entry, signal);
     const hasExited = seconds < 0 ? (await exited, true) : await resolvesWithin(exited, seconds * 1000);
     if (!hasExited) {
       await this.#killAndWait(entry, exited);
     }
-    await this.#ensureStopped(entry);
+    await this.#settled(entry);
     publishContainerEvent(this.#context, entry, 'stop');
     return true;
   }
@@ -187,22 +191,19 @@ export class ContainerLifecycle {
   async kill(entry: ContainerEntry, signalText = 'SIGKILL'): Promise<void> {
     const signal = unwrap(parseSignal(signalText));
     const { record } = entry;
-    if (record.state.status === 'restarting') {
-      await this.#ensureStopped(entry);
-      return;
-    }
     if (!isAlive(record.state.status)) {
-      throw conflict(`cannot kill container: ${record.id}: container ${record.id} is not running`);
+      await this.#settled(entry);
     }
-    if (!isTerminationSignal(signal, record)) {
+    if (isAlive(entry.record.state.status) && !isTerminationSignal(signal, record)) {
       signalContainer(entry, signal);
       publishContainerEvent(this.#context, entry, 'kill', { signal: String(signal) });
       return;
     }
-    await this.#context.containers.updateState(entry, { isStoppedByUser: true });
-    const exited = this.waiters.wait(record.id, ['exit', 'removed']);
-    exited.catch(() => undefined);
+    if (!(await this.#beginStop(entry))) {
+      throw conflict(`cannot kill container: ${record.id}: container ${record.id} is not running`);
+    }
     if (isAlive(entry.record.state.status)) {
+      const exited = this.#nextExit(entry);
       if (signal === SIGKILL) {
         await this.#killAndWait(entry, exited);
       } else {
@@ -212,7 +213,7 @@ export class ContainerLifecycle {
         }
       }
     }
-    await this.#ensureStopped(entry);
+    await this.#settled(entry);
   }
 
   async pause(entry: ContainerEntry): Promise<void> {
@@ -236,25 +237,20 @@ export class ContainerLifecycle {
 
   /** Removes a container and its files. A running container requires `force`. */
   async remove(entry: ContainerEntry, options: RemoveOptions = {}): Promise<void> {
-    const { id } = entry.record;
-    const error = removalError(entry.record);
-    if (error !== undefined && options.force !== true) {
-      throw error;
-    }
-    this.#cancelRestart(entry);
-    if (isAlive(entry.record.state.status)) {
-      await this.#context.containers.updateState(entry, { isStoppedByUser: true });
-      const exited = this.waiters.wait(id, ['exit', 'removed']);
-      exited.catch(() => undefined);
+    if (options.force === true) {
+      await this.#beginStop(entry);
       if (isAlive(entry.record.state.status)) {
-        await this.#killAndWait(entry, exited);
+        await this.#killAndWait(entry, this.#nextExit(entry));
       }
+    } else {
+      requireRemovable(entry);
     }
     await this.exclusive(entry, async () => {
-      this.#cancelRestart(entry);
-      if (this.#context.containers.find(id) !== undefined) {
+      if (!this.#isRemoved(entry)) {
+        // A start may have held the lock.
+        requireRemovable(entry);
         await this.#removal.remove(entry, options.removeVolumes ?? false);
-        this.#backoffs.delete(id);
+        this.#restartTimers.forget(entry.record.id);
       }
     });
   }
@@ -298,9 +294,7 @@ export class ContainerLifecycle {
   /** Restarts a container after the backoff of its restart policy. */
   scheduleRestart(entry: ContainerEntry, backoffMs: number): void {
     const { id } = entry.record;
-    this.#backoffs.set(id, backoffMs);
-    const timer = setTimeout(() => {
-      this.#restartTimers.delete(id);
+    this.#restartTimers.schedule(id, backoffMs, () => {
       this.#withStartLock(entry, async () => {
         if (entry.record.state.status === 'restarting' && !this.#isClosed) {
           await this.#startNow(entry, entry.record.state.restartCount + 1);
@@ -308,22 +302,18 @@ export class ContainerLifecycle {
       }).catch((err: unknown) => {
         this.#context.log.warn({ err, containerId: id }, 'failed to restart a container');
       });
-    }, backoffMs);
-    timer.unref();
-    this.#restartTimers.set(id, timer);
+    });
   }
 
   /** Whether a restart has been scheduled and not begun. */
   isRestartDue(entry: ContainerEntry): boolean {
-    return this.#restartTimers.has(entry.record.id);
+    return this.#restartTimers.isDue(entry.record.id);
   }
 
   /** Cancels timers and waits. Containers keep running. */
   close(): void {
     this.#isClosed = true;
-    for (const timer of this.#restartTimers.values()) {
-      clearTimeout(timer);
-    }
+    this.#restartTimers.close();
     this.waiters.close();
   }
 
@@ -412,7 +402,7 @@ export class ContainerLifecycle {
       isStoppedByUser: state.isStoppedByUser,
       restartCount: state.restartCount,
       ranForMs: finishedAtMs - state.startedAtMs,
-      lastBackoffMs: this.#backoffs.get(record.id) ?? 0,
+      lastBackoffMs: this.#restartTimers.lastBackoffMs(record.id),
     });
     const isAutoRemoved =
       restart === undefined && record.config.autoRemove === true && !this.#restarting.has(record.id);
@@ -435,7 +425,7 @@ export class ContainerLifecycle {
     }
     this.#context.networks?.running?.(record.id, false, 0);
     if (restart === undefined) {
-      this.#backoffs.delete(record.id);
+      this.#restartTimers.forget(record.id);
       this.#notifyStopped(entry);
     } else {
       this.waiters.settle(record.id, 'exit', exitStatusOf(entry));
@@ -471,24 +461,39 @@ export class ContainerLifecycle {
     }
   }
 
-  #cancelRestart(entry: ContainerEntry): void {
-    clearTimeout(this.#restartTimers.get(entry.record.id));
-    this.#restartTimers.delete(entry.record.id);
+  #isRemoved(entry: ContainerEntry): boolean {
+    return this.#context.containers.find(entry.record.id) === undefined;
+  }
+
+  #nextExit(entry: ContainerEntry): Promise<unknown> {
+    const exited = this.waiters.wait(entry.record.id, ['exit', 'removed']);
+    exited.catch(() => undefined);
+    return exited;
   }
 
   /**
-   * Makes a requested stop final. Cancels a pending restart and waits for the teardown, so that the ports and, with
-   * `--rm`, the name are free.
+   * Records a request to stop, so that the restart policy no longer applies. It first waits for a start in progress.
+   * Returns false if the container is neither running nor restarting.
    */
-  async #ensureStopped(entry: ContainerEntry): Promise<void> {
-    this.#cancelRestart(entry);
-    await this.exclusive(entry, async () => {
-      this.#cancelRestart(entry);
-      if (entry.record.state.status === 'restarting') {
+  async #beginStop(entry: ContainerEntry): Promise<boolean> {
+    const record = async (): Promise<boolean> => {
+      const { status } = entry.record.state;
+      if (isAlive(status)) {
+        await this.#context.containers.updateState(entry, { isStoppedByUser: true });
+      } else if (status === 'restarting') {
+        this.#restartTimers.cancel(entry.record.id);
         await this.#context.containers.updateState(entry, { status: 'exited', isStoppedByUser: true });
         this.#notifyStopped(entry);
       }
-    });
+      return isAlive(status) || status === 'restarting';
+    };
+    // The signal to a running process must not wait for other work, such as a network change.
+    return isAlive(entry.record.state.status) ? record() : this.exclusive(entry, record);
+  }
+
+  /** Waits for a start in progress, or for the teardown after an exit, which frees the ports and, with `--rm`, the name. */
+  #settled(entry: ContainerEntry): Promise<void> {
+    return this.exclusive(entry, () => undefined);
   }
 
   /** Notifies waiters that a container has exited and will not restart. */
