@@ -169,6 +169,11 @@ export class Host {
     return this.#processOf(this.paths.agentPidFile);
   }
 
+  /** How many sessions with a leader swarmd has opened on this host. */
+  get sessionCount(): number {
+    return readFileSync(this.paths.agentLog, 'utf8').split('manager session opened').length - 1;
+  }
+
   /** The manager process, in the machine's PID namespace. */
   get manager(): ProcessRecord | undefined {
     return this.#processOf(this.paths.managerPidFile);
@@ -190,16 +195,26 @@ export class Host {
     await this.#kill(this.agent, 'swarmd');
   }
 
+  /** Stops swarmd as a service manager does for a restart. Its containers keep running. */
+  async stopAgent(): Promise<void> {
+    await this.#kill(this.agent, 'swarmd', 'SIGTERM');
+  }
+
   async killManager(): Promise<void> {
     await this.#kill(this.manager, 'manager');
   }
 
-  async #kill(target: ProcessRecord | undefined, what: string): Promise<void> {
+  async #kill(
+    target: ProcessRecord | undefined,
+    what: string,
+    signal: NodeJS.Signals = 'SIGKILL',
+  ): Promise<void> {
     if (target === undefined) {
       throw new SwarmError('failed_precondition', `${what} is not running on ${this.paths.name}`);
     }
-    signalProcess(target, 'SIGKILL');
-    await waitUntil(`${what} on ${this.paths.name} has exited`, () => !isAlive(target), { timeoutMs: 5000 });
+    signalProcess(target, signal);
+    const timeoutMs = signal === 'SIGKILL' ? 5000 : 30_000;
+    await waitUntil(`${what} on ${this.paths.name} has exited`, () => !isAlive(target), { timeoutMs });
   }
 
   /** Simulates a power loss. All processes, links and packet filters are destroyed, and the disk is preserved. */

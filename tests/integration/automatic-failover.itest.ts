@@ -89,8 +89,7 @@ test(
     // Only time shows that a lease does not end.
     await sleep(BEYOND_LEASE_MS);
 
-    signalAgent(currentWriter().host, 'SIGTERM');
-    await expect.poll(() => host.agent, POLL).toBeUndefined();
+    await host.stopAgent();
     await lab.host(await fixture.leader('h1')).killManager();
     await sleep(BEYOND_LEASE_MS);
     await host.startAgent();

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -19,6 +20,7 @@ const fixture = new LabFixture({ hosts: 3, managers: 3, readsHistory: true });
 const HOSTS = ['h1', 'h2', 'h3'];
 const WAIT = { timeout: 60_000, interval: 250 };
 const TIMEOUT_MS = 180_000;
+const BEYOND_HEARTBEATS_MS = 4000;
 const HEALTHY = ['holding', 'standby', 'standby'];
 
 const host = (name: string) => fixture.lab.host(name);
@@ -30,6 +32,13 @@ const pidFile = (name: string, path: string): string => join(host(name).paths.ru
 async function signalGroup(name: string, path: string, signal: string): Promise<void> {
   const [pid = ''] = readFileSync(pidFile(name, path), 'utf8').split(' ');
   await must(host(name).enter(['kill', `-${signal}`, '--', `-${pid}`]));
+}
+
+/** Starts swarmd, and waits until it has a session with the leader. */
+async function startSession(name: string): Promise<void> {
+  const before = host(name).sessionCount;
+  await host(name).startAgent();
+  await expect.poll(() => host(name).sessionCount, WAIT).toBeGreaterThan(before);
 }
 
 /** Returns the running hosts whose kernel has the address. */
@@ -265,11 +274,20 @@ describe('with a hook', { timeout: TIMEOUT_MS }, () => {
     await expectMeshPort(address);
   });
 
-  test('it stays during a restart of swarmd, and leaves a drained node', async () => {
+  test('it stays during a crash and a restart of swarmd, and leaves a drained node', async () => {
     const holder = await settled();
-    await client.gapDuring('hook: restart of swarmd', async () => {
+    // After a crash, swarmd has three heartbeats to return. A busy machine needs more than three seconds.
+    await fixture.dockerOk('h1', 'swarm update --dispatcher-heartbeat 10s');
+    await client.gapDuring('hook: crash of swarmd', async () => {
       await host(holder).killAgent();
-      await host(holder).startAgent();
+      await startSession(holder);
+      expect(await settled()).toBe(holder);
+    });
+    await fixture.dockerOk('h1', 'swarm update --dispatcher-heartbeat 1s');
+    await client.gapDuring('hook: restart of swarmd', async () => {
+      await host(holder).stopAgent();
+      await delay(BEYOND_HEARTBEATS_MS);
+      await startSession(holder);
       expect(await settled()).toBe(holder);
     });
     const gapMs = await client.gapDuring('hook: drain', async () => {

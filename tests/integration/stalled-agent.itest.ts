@@ -12,9 +12,8 @@ const fixture = new LabFixture({ hosts: 2, managers: 1, readsHistory: false });
 const STALL_MS = 10_000;
 
 test('a node keeps its session while a file operation blocks the main thread of swarmd', async () => {
-  const { agent, paths } = fixture.lab.host('h2');
-  const sessions = (): number =>
-    readFileSync(paths.agentLog, 'utf8').split('manager session opened').length - 1;
+  const { agent } = fixture.lab.host('h2');
+  const sessions = (): number => fixture.lab.host('h2').sessionCount;
   await fixture.dockerOk('h2', 'create', '--name', 'slow', fixture.image, 'true');
   // Opening a FIFO blocks like a write to a saturated disk.
   const path = await fixture.dockerOk('h2', 'inspect', '--format', '{{.HostnamePath}}', 'slow');
