@@ -20,7 +20,7 @@ import {
   exitStatusOf,
   freeze,
   needsStart,
-  removalError,
+  requireRemovable,
   requireRunning,
   signalContainer,
   thaw,
@@ -42,13 +42,6 @@ const EXIT_GRACE_MS = 500;
 
 const usesPlugin = ({ record }: ContainerEntry): boolean =>
   record.mounts.some(({ driver }) => isPluginDriver(driver));
-
-function requireRemovable({ record }: ContainerEntry): void {
-  const error = removalError(record);
-  if (error !== undefined) {
-    throw error;
-  }
-}
 
 /** Observes container starts and exits. */
 export interface LifecycleListener {

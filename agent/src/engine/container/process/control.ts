@@ -70,6 +70,14 @@ export function removalError({
   }
 }
 
+/** @throws the container's {@link removalError}, if it has one. */
+export function requireRemovable({ record }: ContainerEntry): void {
+  const error = removalError(record);
+  if (error !== undefined) {
+    throw error;
+  }
+}
+
 /** Returns false if the container is running. @throws SwarmError `failed_precondition` if it cannot be started. */
 export function needsStart({ record }: ContainerEntry): boolean {
   const { status } = record.state;
