@@ -26,6 +26,8 @@ const REQUESTS: Readonly<Record<string, ObservedRequest>> = {
   'POST @/update': { body: { CpuShares: 512 }, select: ['Warnings'] },
   'POST @/rename?name=subject': {},
   'POST @/kill?signal=BAD': { ignoreMessage: true },
+  'POST @/stop?signal=BAD': { ignoreMessage: true },
+  'POST @/restart?signal=BAD': { ignoreMessage: true },
   'POST @/pause': {},
   'POST @/unpause': {},
   'POST @/start': {},
@@ -67,6 +69,11 @@ const UNPAUSE: Difference = {
   skep: [409, 'container <id> is not paused'],
   reason: CLIENT_ERROR,
 };
+const INVALID_SIGNAL: Difference = {
+  labels: ['POST @/stop?signal=BAD', 'POST @/restart?signal=BAD'],
+  skep: [400],
+  reason: CLIENT_ERROR,
+};
 const DIFFERENCES: Readonly<Record<State, readonly Difference[]>> = {
   missing: [
     {
@@ -76,9 +83,10 @@ const DIFFERENCES: Readonly<Record<State, readonly Difference[]>> = {
     },
   ],
   created: [UNPAUSE],
-  running: [UNPAUSE],
+  running: [UNPAUSE, INVALID_SIGNAL],
   exited: [UNPAUSE],
   paused: [
+    INVALID_SIGNAL,
     {
       labels: ['POST @/attach?logs=1&stdout=1'],
       skep: [200],

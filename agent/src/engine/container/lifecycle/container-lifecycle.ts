@@ -140,14 +140,14 @@ export class ContainerLifecycle {
 
   /**
    * Sends the stop signal, then SIGKILL after the timeout. Resolves after teardown. Returns false if the container was
-   * not running.
+   * not running, even if the signal is invalid.
    */
   async stop(entry: ContainerEntry, options: StopOptions = {}): Promise<boolean> {
     const { record } = entry;
-    const signal = unwrap(parseSignal(options.signal ?? record.effective.stopSignal));
+    const signal = parseSignal(options.signal ?? record.effective.stopSignal);
     const seconds =
       options.timeoutSeconds ?? record.config.stopTimeoutSeconds ?? STOP_TIMEOUT_SECONDS_DEFAULT;
-    if (!(await this.#beginStop(entry))) {
+    if (!(await this.#beginStop(entry, () => unwrap(signal)))) {
       return false;
     }
     if (!isAlive(entry.record.state.status)) {
@@ -155,7 +155,7 @@ export class ContainerLifecycle {
       return true;
     }
     const exited = this.#nextExit(entry);
-    await this.#terminate(entry, signal);
+    await this.#terminate(entry, unwrap(signal));
     const hasExited = seconds < 0 ? (await exited, true) : await resolvesWithin(exited, seconds * 1000);
     if (!hasExited) {
       await this.#killAndWait(entry, exited);
@@ -466,14 +466,16 @@ export class ContainerLifecycle {
 
   /**
    * Records a request to stop, so that the restart policy no longer applies. It first waits for a start in progress.
-   * Returns false if the container is neither running nor restarting.
+   * Returns false if the container is neither running nor restarting. Otherwise `validate` may reject the request.
    */
-  async #beginStop(entry: ContainerEntry): Promise<boolean> {
+  async #beginStop(entry: ContainerEntry, validate?: () => void): Promise<boolean> {
     const record = async (): Promise<boolean> => {
       const { status } = entry.record.state;
       if (isAlive(status)) {
+        validate?.();
         await this.#context.containers.updateState(entry, { isStoppedByUser: true });
       } else if (status === 'restarting') {
+        validate?.();
         this.#restartTimers.cancel(entry.record.id);
         await this.#context.containers.updateState(entry, { status: 'exited', isStoppedByUser: true });
         this.#notifyStopped(entry);
