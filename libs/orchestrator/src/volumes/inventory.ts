@@ -80,12 +80,16 @@ function incomingVolumes(
   return new Set(names);
 }
 
-/** Until its node has confirmed the result of a transfer, a report may be from before it, whatever the clock says. */
+/**
+ * Until its node has confirmed the result of a transfer, a report may be from before it, whatever the clock says.
+ * After a restore of the cluster state, which empties the expected data ID, every report is newer than the transfer.
+ */
 function hasJustArrived(copy: Volume, transfers: readonly VolumeTransfer[]): boolean {
   const { supersedes, acceptsEmpty } = copy.pendingMark ?? {};
   return (
     supersedes !== undefined &&
     acceptsEmpty !== true &&
+    copy.expectedDataId !== '' &&
     hasUsers(copy) &&
     transfers.some(
       ({ phase, volumes }) => phase === 'completed' && volumes.some(({ name }) => name === copy.name),

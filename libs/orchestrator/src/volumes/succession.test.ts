@@ -94,6 +94,21 @@ describe('after a restore of the cluster state', () => {
     expect(outcome()).toBe('b');
   });
 
+  test('from the end of a move, a target that no longer has the copy is reported', () => {
+    const { cluster, startMove, move, use, outcome } = setUp();
+    cluster.drive(startMove('b'));
+    expect(cluster.view.get('volume', 'b/data')?.pendingMark).toBeDefined();
+    const restore = cluster.saveState();
+    cluster.disks.b = structuredClone(cluster.disks.a);
+    cluster.sync();
+    move('c');
+    cluster.disks.b = {};
+    restore();
+    expect(outcome()).toBe('sched.volumeSuperseded');
+    use('c');
+    expect(outcome()).toBe('c');
+  });
+
   test.each([
     [false, 'b'],
     [true, 'sched.volumeDiverged'],
