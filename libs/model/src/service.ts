@@ -264,6 +264,8 @@ export const Service = z.strictObject({
   prefersStartFirst: z.literal(true).optional(),
   /** Present while the service has a sidecar whose tasks must not overlap. See `updateOrderOf`. */
   hasExclusiveSidecar: z.literal(true).optional(),
+  /** Recorded by every deploy. Until then, restrictions that could break the running application do not apply. */
+  hasSafeDefaults: z.literal(true).optional(),
   handover: DomainHandover.optional(),
   updateStatus: UpdateStatus.optional(),
   stagedUpdate: StagedUpdate.optional(),

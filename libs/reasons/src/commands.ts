@@ -63,6 +63,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'subnet.overlap': ['swarm update --default-addr-pool CIDR'],
   'subnet.nearby': ['swarm update --default-addr-pool CIDR'],
   'subnet.poolsFull': ['swarm update --default-addr-pool CIDR'],
+  'safeDefault.metadata': ['swarm service update --force {self}'],
   'subnet.draining': ['swarm service update --force SERVICE'],
   'subnet.commonPool': ['swarm update --default-addr-pool {pools}'],
   'volume.unavailable': ['swarm recover {node}'],

@@ -14,6 +14,7 @@ import { quotasEn } from './quotas-en.ts';
 import { readinessEn } from './readiness-en.ts';
 import { replicationEn } from './replication-en.ts';
 import { rolloutsEn } from './rollouts-en.ts';
+import { safeDefaultsEn } from './safe-defaults-en.ts';
 import { schedulesEn } from './schedules-en.ts';
 import { setupEn } from './setup-en.ts';
 import { trafficEn } from './traffic-en.ts';
@@ -27,7 +28,7 @@ import { volumesEn } from './volumes-en.ts';
  * for a variant with more or less detail.
  */
 export const en = {
-  effects: effectsEn,
+  effects: { ...effectsEn, ...safeDefaultsEn.effects },
   problems: {
     ...previewsEn.problems,
     ...trafficEn.problems,
@@ -39,6 +40,7 @@ export const en = {
     ...rolloutsEn.problems,
     ...schedulesEn.problems,
     ...setupEn.problems,
+    ...safeDefaultsEn.problems,
     ...volumesEn.problems,
     ...replicationEn.problems,
     ...domainsEn.problems,
@@ -197,6 +199,7 @@ export const en = {
     ...rolloutsEn.next,
     ...schedulesEn.next,
     ...setupEn.next,
+    ...safeDefaultsEn.next,
     ...volumesEn.next,
     ...replicationEn.next,
     ...domainsEn.next,

@@ -14,6 +14,7 @@ import { quotasFr } from './quotas-fr.ts';
 import { readinessFr } from './readiness-fr.ts';
 import { replicationFr } from './replication-fr.ts';
 import { rolloutsFr } from './rollouts-fr.ts';
+import { safeDefaultsFr } from './safe-defaults-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import { setupFr } from './setup-fr.ts';
 import type { Texts } from './texts.ts';
@@ -23,7 +24,7 @@ import { vaultFr } from './vault-fr.ts';
 import { volumesFr } from './volumes-fr.ts';
 
 export const fr: Texts = {
-  effects: effectsFr,
+  effects: { ...effectsFr, ...safeDefaultsFr.effects },
   problems: {
     ...previewsFr.problems,
     ...trafficFr.problems,
@@ -35,6 +36,7 @@ export const fr: Texts = {
     ...rolloutsFr.problems,
     ...schedulesFr.problems,
     ...setupFr.problems,
+    ...safeDefaultsFr.problems,
     ...volumesFr.problems,
     ...replicationFr.problems,
     ...domainsFr.problems,
@@ -201,6 +203,7 @@ export const fr: Texts = {
     ...rolloutsFr.next,
     ...schedulesFr.next,
     ...setupFr.next,
+    ...safeDefaultsFr.next,
     ...volumesFr.next,
     ...replicationFr.next,
     ...domainsFr.next,

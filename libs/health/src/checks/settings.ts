@@ -1,6 +1,7 @@
 import { supports, type Cluster, type Service } from '@skep/model';
 import { ignoredOptions } from '@skep/model/ignored-options';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
+import { deferredDefaultsOf } from '@skep/orchestrator/control/deferred-defaults';
 import { hasProjects, type ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';
@@ -73,15 +74,26 @@ function lacksLogLimit({ logDriver }: Cluster, tx: ReadTx): boolean {
   );
 }
 
-/** Recommends cluster settings, and lists the invalid options that services have kept from an earlier release. */
+/** Recommends cluster settings, and lists the deferred defaults and the invalid options of services. */
 export function checkSettings({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
   const cluster = tx.cluster();
   const hints = RECOMMENDED.flatMap(([code, flags, applies]) =>
     cluster !== undefined && applies(cluster, tx) ? clusterHint(code, { flags }) : [],
   );
   const isMasked = cluster?.maskSensitiveValues === true;
-  const ignored = tx.list('service').flatMap((service) => ignoredOptionsOf(service, isMasked));
-  return { checked: RECOMMENDED.length, findings: [...hints, ...ignored] };
+  const ofServices = tx
+    .list('service')
+    .flatMap((service) => [...deferredDefaultHints(tx, service), ...ignoredOptionsOf(service, isMasked)]);
+  return { checked: RECOMMENDED.length, findings: [...hints, ...ofServices] };
+}
+
+function deferredDefaultHints(tx: ReadTx, service: Service): Finding[] {
+  return deferredDefaultsOf(tx, service).map((name) => ({
+    subject: serviceSubject(service),
+    severity: 'info',
+    reason: { code: `safeDefault.${name}`, params: { self: service.spec.name } },
+    key: `safeDefault:${service.id}:${name}`,
+  }));
 }
 
 function ignoredOptionsOf(service: Service, isMasked: boolean): Finding[] {

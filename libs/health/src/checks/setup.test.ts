@@ -130,6 +130,13 @@ describe('settings', () => {
     expect(run(checkSettings, cluster, user).join().includes('--require-second-factor')).toBe(isShown);
   });
 
+  test('lists a service until a deploy applies its deferred defaults', () => {
+    const recorded: Add = (tx) => tx.patch('service', tx.list('service')[0]!.id, { hasSafeDefaults: true });
+    const db = service({ task: { container: { image: 'db' } } });
+    expect(run(checkSettings, {}, db).join()).toMatch(/metadata service .* until its next deploy/);
+    expect(run(checkSettings, {}, db, recorded).join()).not.toContain('next deploy');
+  });
+
   test('names an ignored option, without a masked value', () => {
     const logDriver = { name: 'json-file', options: { compress: 'hunter2' } };
     const db = service({ task: { container: { image: 'db' }, logDriver } });

@@ -1,6 +1,7 @@
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
 import {
   FILE_DIGEST_LABEL,
+  isSameSpec,
   isUpdatePaused,
   isUpdating,
   isUpdateUnfinished,
@@ -68,6 +69,7 @@ export function createService(
     spec: withAutoscaledReplicas(resolved, undefined),
     changedFrom: tx.logIndex,
     specVersion,
+    hasSafeDefaults: true,
     ...newRun({ spec, specVersion }),
     ...(isJob(spec) ? { jobIteration: 0 } : {}),
     ...scheduleField(tx, spec),
@@ -97,6 +99,8 @@ export interface UpdateServiceInput {
   readonly isScale?: boolean | undefined;
   /** The change only restarts the tasks, so `pre_start` steps that have succeeded do not run again. */
   readonly isRestart?: boolean;
+  /** A user has submitted `spec`. Unless it only scales the service, the deferred defaults take effect. */
+  readonly isDeploy?: boolean | undefined;
 }
 
 /**
@@ -130,7 +134,11 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   }
   const updated = replaceSpec(
     tx,
-    { ...withTrafficFields(tx, service, spec, isRollback), ...record },
+    {
+      ...withTrafficFields(tx, service, spec, isRollback),
+      ...record,
+      ...defaultsField(service, spec, input),
+    },
     isRollback ? spec : specForRetry(service, spec),
     input,
   );
@@ -141,6 +149,16 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   return isRollback && input.isStackDeploy !== true && isMigration(tx, updated)
     ? skipRun(tx, updated, service)
     : updated;
+}
+
+function defaultsField(
+  { spec: current }: Service,
+  spec: ServiceSpec,
+  { isDeploy }: UpdateServiceInput,
+): Pick<Service, 'hasSafeDefaults'> {
+  const isScale = (): boolean =>
+    !isDeepEqual(spec.mode, current.mode) && isSameSpec({ ...spec, mode: current.mode }, current);
+  return isDeploy === true && !isScale() ? { hasSafeDefaults: true } : {};
 }
 
 export function startedStatus(startedAtMs: number, isRollback: boolean): UpdateStatus {

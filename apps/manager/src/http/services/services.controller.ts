@@ -68,6 +68,7 @@ export class ServicesController {
       {
         ref: params.service,
         query,
+        isDeploy: true,
         toSpec: () => spec,
         ...(registryLogin && { registryLogin }),
       },

@@ -140,6 +140,8 @@ export class ServicesService {
       readonly toSpec: (spec: ServiceSpec) => ServiceSpec;
       readonly detail?: AuditDetail;
       readonly isRollback?: boolean;
+      /** The user wrote the spec. */
+      readonly isDeploy?: boolean;
       /** If absent, the service keeps its credentials. */
       readonly registryLogin?: RegistryCredentials;
     },
@@ -163,6 +165,7 @@ export class ServicesService {
         version: change.query.version,
         isRollback: change.isRollback,
         isScale: change.query.scale,
+        isDeploy: change.isDeploy,
       });
       this.#setCredentials(tx, after, change.registryLogin);
       const warnings =
@@ -184,7 +187,7 @@ export class ServicesService {
         qualifyServiceSpec(completeState(tx), projectOf(tx, spec.name), patched),
       );
     };
-    return this.replace({ ref: change.ref, query: change.query, toSpec }, caller);
+    return this.replace({ ref: change.ref, query: change.query, toSpec, isDeploy: true }, caller);
   }
 
   async scale(change: Target & { readonly replicas: number }, caller: Caller): Promise<Changed> {

@@ -8,7 +8,7 @@ import type { StackChange } from '@skep/orchestrator/control/stacks/stack-servic
 import type { WriteTx } from '@skep/store';
 
 import { significantChanges } from '../../cluster/audit/diff.ts';
-import { planEffects, trafficEffects } from './plan-effects.ts';
+import { planEffects, safeDefaultEffects, trafficEffects } from './plan-effects.ts';
 import { readableSpec } from './readable-spec.ts';
 
 /** An object of a stack before or after a change. */
@@ -73,6 +73,7 @@ function serviceImpact(tx: WriteTx, before: Service | undefined, after: Service 
       : [
           ...planEffects(before?.spec, after?.spec, tx.cluster()?.portReadiness),
           ...(after === undefined ? [] : trafficEffects(after, restarted > 0)),
+          ...(before === undefined || after === undefined ? [] : safeDefaultEffects(tx, before, after)),
         ];
   return defined({
     effects: effects.length === 0 ? undefined : effects,

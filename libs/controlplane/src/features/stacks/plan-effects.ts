@@ -8,17 +8,20 @@ import { findSetting, settingGroupOf, settingNameOf, targetsOf } from '@skep/mod
 import { activeStageOf } from '@skep/model/staged-update';
 import { updateOrderOf } from '@skep/model/update-order';
 import { scheduleSettingsOf } from '@skep/orchestrator';
+import { deferredDefaultsOf } from '@skep/orchestrator/control/deferred-defaults';
 import { fill } from '@skep/reasons';
 import { en } from '@skep/reasons/en';
+import type { ReadTx } from '@skep/store';
 
 type Effect = NonNullable<PlanAction['effects']>[number];
 type EffectCode = keyof typeof en.effects;
+type KindOf<Code> = Code extends `${infer Kind}.off` ? Kind : never;
 
 /** A feature that a service's labels turn on. */
 interface Feature {
   /** Identifies it across revisions. */
   readonly key: string;
-  readonly kind: EffectCode extends `${infer Kind}.${string}` ? Kind : never;
+  readonly kind: KindOf<EffectCode>;
   readonly params: Effect['params'];
   /** Further settings. They are compared but not shown, because they can be long or sensitive. */
   readonly settings?: unknown;
@@ -58,6 +61,15 @@ export function trafficEffects(service: Service, restartsTasks: boolean): Effect
       ? [toEffect(`route.${activeStageOf(service)?.strategy ?? updateOrderOf(service, phase)}`, {})]
       : []),
   ];
+}
+
+/** Describes the deferred defaults that a deploy applies. */
+export function safeDefaultEffects(tx: ReadTx, before: Service, after: Service): Effect[] {
+  return before.hasSafeDefaults === after.hasSafeDefaults
+    ? []
+    : deferredDefaultsOf(tx, { ...before, spec: after.spec }).map((name) =>
+        toEffect(`safeDefault.${name}`, {}),
+      );
 }
 
 function toEffect(code: EffectCode, params: Effect['params']): Effect {

@@ -102,7 +102,7 @@ export class ServicePlanner<C extends Requester> {
     }
     const before = resolveService(tx, request.service);
     const spec = this.#ports.images.pinned(tx, request.spec, before.spec);
-    return { before, after: updateService(tx, { service: before.id, spec }) };
+    return { before, after: updateService(tx, { service: before.id, spec, isDeploy: true }) };
   }
 }
 
@@ -125,7 +125,9 @@ function masked(
 }
 
 function toAction(tx: WriteTx, { before, after }: Change): PlanAction {
-  const isSame = JSON.stringify(before?.spec) === JSON.stringify(after.spec);
+  const isSame =
+    JSON.stringify(before?.spec) === JSON.stringify(after.spec) &&
+    before?.hasSafeDefaults === after.hasSafeDefaults;
   const op = before === undefined ? 'create' : isSame ? 'none' : 'update';
   return toPlanAction(tx, { kind: 'service', op, id: after.id, name: after.spec.name, before, after });
 }

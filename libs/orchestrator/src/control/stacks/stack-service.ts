@@ -18,6 +18,7 @@ import { restoreImageDigest } from '../../tasks/image-digests.ts';
 import { withTargetReplicas } from '../../tasks/sidecars.ts';
 import { isMigration, runStateOf, skipRun, waitsForCompletion } from '../../tasks/skipped-run.ts';
 import { followedVersion } from '../../tasks/version-range.ts';
+import { deferredDefaultsOf } from '../deferred-defaults.ts';
 import type { ControlEnv } from '../env.ts';
 import { resolveService } from '../resolve.ts';
 import { resolveServiceSpec } from '../service-spec.ts';
@@ -181,7 +182,17 @@ function changeService(
     hasFailedMigration ||
     !isSameSpec(withoutStamps(resolved), withoutStamps(existing.spec))
   ) {
-    updateService(tx, { service: existing.id, spec: target, isStackDeploy: true, isRollback });
+    updateService(tx, {
+      service: existing.id,
+      spec: target,
+      isStackDeploy: true,
+      isRollback,
+      isDeploy: !isRollback,
+    });
+    return 'update';
+  }
+  if (!isRollback && deferredDefaultsOf(tx, existing).length > 0) {
+    tx.patch('service', existing.id, { hasSafeDefaults: true });
     return 'update';
   }
   return 'none';
