@@ -18,6 +18,12 @@ export function generateSecret(randomBytes: (count: number) => Uint8Array): stri
   return secret.slice(0, SECRET_LENGTH);
 }
 
+/** Generates a secret that meets the usual password rules. */
+function generatePassword(randomBytes: (count: number) => Uint8Array): string {
+  const secret = generateSecret(randomBytes);
+  return [/\d/, /[a-z]/, /[A-Z]/].every((rule) => rule.test(secret)) ? secret : generatePassword(randomBytes);
+}
+
 export const isGenerated = ({ kind }: TemplateParameter): boolean => kind === 'secret' || kind === 'password';
 
 /** Returns the default and generated values of a template's parameters. `node` is the node that stores the data. */
@@ -30,7 +36,7 @@ export function defaultValues(
 ): Values {
   const entries = questions.flatMap((parameter): [string, string][] => {
     const value = isGenerated(parameter)
-      ? generateSecret(randomBytes)
+      ? generatePassword(randomBytes)
       : parameter.kind === 'node'
         ? node
         : parameter.fallback;

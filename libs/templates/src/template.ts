@@ -40,6 +40,8 @@ export interface Template {
   /** The parameters. `swarm template ls` prints this field name as JSON. */
   readonly questions: readonly TemplateParameter[];
   readonly source: string;
+  /** The Compose file of a database if its optional `PORT` has a value; see `selectVariant`. */
+  readonly sourceWithPort?: string;
   /** The variant that the ingress proxy serves. It applies if `parameter` has a value; see `selectVariant`. */
   readonly withDomain?: Pick<Template, 'questions' | 'source'> & { readonly parameter: TemplateParameter };
 }
@@ -70,6 +72,12 @@ export const password = (en: string, fr: string): TemplateParameter => ({
   kind: 'password',
   ask: { en, fr },
 });
+
+/** An application that already has an administrator ignores it. */
+export const INITIAL_PASSWORD: TemplateParameter = password(
+  'Admin password of a new installation',
+  'Mot de passe admin d’une nouvelle installation',
+);
 
 const ADDRESS: LocalizedText = {
   en: 'Public hostname or IP address, without http://',

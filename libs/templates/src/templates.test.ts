@@ -30,7 +30,7 @@ test.each([
   ['nextcloud', 'user: www-data\n    entrypoint: [php, -f, /var/www/html/cron.php]'],
   ['n8n', ' N8N_WEBHOOK_URL:'],
   ['matomo', 'MATOMO_DATABASE_PASSWORD_FILE:'],
-  ['gitea', 'GITEA__service__DISABLE_REGISTRATION: "false"'],
+  ['gitea', 'GITEA__service__DISABLE_REGISTRATION: "true"'],
   ['gitea', 'ALLOWED_HOST_LIST: external,private'],
 ])('%s has the setting that its upstream documentation requires: %s', (name, setting) => {
   expect(TEMPLATES.find((template) => template.name === name)?.source).toContain(setting);
@@ -45,8 +45,13 @@ const DOMAIN = { HTTPS_DOMAIN: 'app.test' };
 
 const IMPLICIT_VARIABLES = ['COMPOSE_PROJECT_NAME', 'STACK_IMAGES'];
 
+const PORT = { PORT: '15432' };
+
 const VARIANTS = TEMPLATES.flatMap((template) => [
   { title: template.name, template, given: {} },
+  ...(template.sourceWithPort === undefined
+    ? []
+    : [{ title: `${template.name} with a port`, template: selectVariant(template, PORT), given: PORT }]),
   ...(template.withDomain === undefined
     ? []
     : [
@@ -122,7 +127,8 @@ describe.each(VARIANTS)('$title', ({ template, given }) => {
 
   test('declares exactly the variables that it uses', () => {
     const used = result.ok ? result.stack.variables.filter((name) => !IMPLICIT_VARIABLES.includes(name)) : [];
-    expect(template.questions.map(({ name }) => name).toSorted()).toEqual([...used]);
+    const declared = template.questions.filter(({ name, isOptional }) => !isOptional || name in given);
+    expect(declared.map(({ name }) => name).toSorted()).toEqual([...used]);
   });
 
   test('pins its images and defines health checks', () => {
@@ -254,8 +260,32 @@ function specsOf(name: string, given: Readonly<Record<string, string>> = {}): St
 
 test('the default ports of all templates are distinct', () => {
   const ports = TEMPLATES.flatMap(({ questions }) => questions.filter(({ kind }) => kind === 'port'));
-  const numbers = ports.map(({ fallback }) => fallback);
+  const numbers = ports.flatMap(({ fallback }) => fallback ?? []);
   expect(numbers).toEqual([...new Set(numbers)]);
+});
+
+test.each(TEMPLATES.filter(({ category }) => category === 'database'))(
+  '$name publishes a port only on request',
+  ({ name }) => {
+    const published = (given: Record<string, string>) =>
+      specsOf(name, given)?.services.flatMap(({ endpoint }) => endpoint?.ports ?? []);
+    expect(published({})).toEqual([]);
+    expect(published({ PORT: '' })).toEqual([]);
+    expect(published(PORT)).toMatchObject([{ publishedPort: 15432 }]);
+  },
+);
+
+test('every application with accounts has a generated password', () => {
+  const others = TEMPLATES.filter(({ questions }) => !questions.some(({ kind }) => kind === 'password'));
+  expect(others.map(({ name }) => name)).toEqual(['caddy', 'website']);
+});
+
+test('a generated password has a digit, which n8n requires', () => {
+  const letters = [Uint8Array.from({ length: SECRET_LENGTH }, (_, index) => index)];
+  const next = fakeRandomBytes();
+  const randomBytes = (count: number) => letters.pop() ?? next(count);
+  const n8n = TEMPLATES.find(({ name }) => name === 'n8n')!;
+  expect(defaultValues(n8n, { node: 'a', randomBytes })['PASSWORD']).toMatch(/\d/);
 });
 
 test('Grafana has a panel for each metric, labelled by node name', () => {
@@ -314,7 +344,7 @@ describe('with a domain', () => {
       const variant = selectVariant(template, { HTTPS_DOMAIN: '' });
       expect(variant.source).toBe(template.source);
       expect(variant.source).not.toContain('skep.domain');
-      expect(missingParameters(variant, {})).toEqual(template.questions);
+      expect(missingParameters(variant, {})).toEqual(template.questions.filter((each) => !each.isOptional));
     }
   });
 

@@ -12,6 +12,7 @@ export const DEBIAN_PROGRAMS: LayerRecipe = {
       'wordpress',
       'wordpress-theme-twentytwentythree',
       'apache2-bin',
+      'apache2-utils',
       'libapache2-mod-php8.2',
       'php8.2-mysql',
     ],
@@ -20,7 +21,10 @@ export const DEBIAN_PROGRAMS: LayerRecipe = {
   unusedLibraries: ['libjs-', 'libllvm', 'libz3', 'libperl', 'libx265', 'libsvtav1', 'libaom', 'libnss3'],
   programs: [
     ...inDirectory('/usr/sbin', 'nginx apache2 mariadbd'),
-    ...inDirectory('/usr/bin', 'caddy curl redis-server redis-cli mariadb mariadb-dump my_print_defaults'),
+    ...inDirectory(
+      '/usr/bin',
+      'caddy curl htpasswd redis-server redis-cli mariadb mariadb-dump my_print_defaults',
+    ),
     ...inDirectory('/usr/bin', 'prometheus prometheus-node-exporter'),
     ...inDirectory(
       '/usr/lib/postgresql/15/bin',
@@ -30,6 +34,10 @@ export const DEBIAN_PROGRAMS: LayerRecipe = {
   ],
   files: [
     ...inDirectory('/usr/lib/apache2/modules', 'mod_mpm_prefork.so mod_authz_core.so mod_dir.so'),
+    ...inDirectory(
+      '/usr/lib/apache2/modules',
+      'mod_auth_basic.so mod_authn_core.so mod_authn_file.so mod_authz_user.so',
+    ),
     ...inDirectory('/usr/lib/php/20220829', 'mysqlnd.so mysqli.so'),
     ...inDirectory('/usr/lib/postgresql/15/lib', 'plpgsql.so dict_snowball.so'),
     ...inDirectory('/usr/share', 'postgresql mysql wordpress zoneinfo/UTC'),

@@ -31,7 +31,7 @@ let hosts = HOSTS;
 
 const swarm = (...args: string[]): Promise<string> => fixture.swarmOk('h1', ...args);
 const deploy = (...args: string[]): Promise<string> =>
-  swarm('stack deploy --detach --template postgres-ha pg', ...args);
+  swarm('stack deploy --detach --template postgres-ha -e PORT=5433 pg', ...args);
 
 function psqlThrough(host: string): string[] {
   const server = `host=${fixture.lab.host(host).paths.address} port=5433 user=app connect_timeout=2`;

@@ -21,9 +21,10 @@ const IMAGES = fileURLToPath(new URL('images', import.meta.url));
 const PASSWORD = 'pa$s w"ord';
 /** The parameters of each template. Caddy's internal CA issues the certificate of `localhost`. */
 const STACKS = {
-  wordpress: [],
-  postgres: [`PASSWORD=${PASSWORD}`],
-  redis: [`PASSWORD=${PASSWORD}`],
+  wordpress: [`PASSWORD=${PASSWORD}`],
+  postgres: [`PASSWORD=${PASSWORD}`, 'PORT=5432'],
+  redis: [`PASSWORD=${PASSWORD}`, 'PORT=6379'],
+  matomo: [`PASSWORD=${PASSWORD}`],
   website: [],
   caddy: ['DOMAIN=localhost', 'UPSTREAM=website_web:80'],
   grafana: [],
@@ -126,13 +127,36 @@ test('PostgreSQL and Redis accept their password, and require it', async () => {
   expect(await inside('redis_redis', `redis-cli -h ${address()} get drink`)).toContain('NOAUTH');
 });
 
-test('WordPress installs itself into MariaDB', async () => {
+const ADMIN = ['--user', `admin:${PASSWORD}`];
+
+const status = (...args: string[]): Promise<string> =>
+  curl('--no-fail-with-body', '--output', '/dev/null', '--write-out', '%{http_code}', ...args);
+
+test('Matomo requires the password until its installation is complete', async () => {
+  const page = `http://${address()}:8084/index.php`;
+  const configure = (text: string) =>
+    inside('matomo_web', `printf '${text}' >/var/www/html/config/config.ini.php`);
+  await eventually(() => status(...ADMIN, page), '200');
+  expect([await status(page), await status(`${page}/matomo.js`)]).toEqual(['401', '401']);
+  await configure('[General]\\ninstallation_first_accessed = 1');
+  expect(await status(page)).toBe('401');
+  await configure('[database]\\nusername = matomo\\n[General]\\ninstallation_in_progress = 1');
+  expect(await status(page)).toBe('401');
+  await configure('[database]\\nusername = matomo');
+  expect(await status(page)).toBe('200');
+  await swarm('stack rm matomo');
+});
+
+test('WordPress installs itself into MariaDB, only for the owner of the password', async () => {
   const installer = `http://${address()}:8081/wp-admin/install.php`;
   await healthyContainer('wordpress_web');
-  await eventually(() => curl(installer), 'Installation');
+  await eventually(() => curl(...ADMIN, installer), 'Installation');
   const form =
     'weblog_title=Field+notes&user_name=ada&admin_email=ada@blog.test&admin_password=x&admin_password2=x';
-  expect(await curl('--data', form, `${installer}?step=2`)).toContain('Success!');
+  for (const url of [installer, `${installer}/x`, installer.replace('install', '%69nstall')]) {
+    expect(await status('--user', 'admin:guess', '--data', form, `${url}?step=2`)).toBe('401');
+  }
+  expect(await curl(...ADMIN, '--data', form, `${installer}?step=2`)).toContain('Success!');
   await inside('wordpress_web', 'echo photo >/var/www/html/wp-content/upload.txt');
   await expectData();
 });

@@ -79,6 +79,7 @@ test('a template with a domain needs no other address', async ({ page, manager }
   await expect(page.getByLabel('Public hostname or IP address')).toBeHidden();
   await expect(page.getByText('1 task starts')).toBeVisible();
   await page.getByRole('button', { name: 'Deploy stack' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'I’ve saved it' }).click();
   await expect(page.getByRole('link', { name: /^git\.test/ }).first()).toBeVisible();
   expect(manager.world.service('gitea_gitea')?.spec.task.container.env).toContain(
     'GITEA__server__ROOT_URL=https://git.test/',

@@ -399,6 +399,7 @@ test('deploys a template after its required parameters are filled in', async ({ 
   await parameter.fill('git.example.com');
   await expect(page.getByText('1 task starts')).toBeVisible();
   await page.getByRole('button', { name: 'Deploy stack' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'I’ve saved it' }).click();
   await expect(page).toHaveURL(/\/stack\?name=gitea/);
   expect(manager.world.service('gitea_gitea')).toBeDefined();
 });

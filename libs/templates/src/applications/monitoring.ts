@@ -1,6 +1,7 @@
 import { sqliteHooks } from '../backup.ts';
-import { webApplication } from '../domain.ts';
-import { NODE, password, port, type Template } from '../template.ts';
+import { UPTIME_KUMA_SETUP } from '../first-start.ts';
+import { INITIAL_PASSWORD, NODE, password, port, type Template } from '../template.ts';
+import { webApplication } from '../variants.ts';
 
 export const uptimeKuma: Template = webApplication(
   { example: 'status.example.com' },
@@ -11,15 +12,17 @@ export const uptimeKuma: Template = webApplication(
     keywords: ['status', 'availability', 'alerts'],
     homepage: 'https://github.com/louislam/uptime-kuma',
     about: {
-      en: 'Uptime monitoring and alerts for websites and services. Create the administrator account on the first visit.',
-      fr: 'Supervision de la disponibilité des sites et services, avec alertes. Créez le compte administrateur à la première visite.',
+      en: 'Uptime monitoring and alerts for websites and services. Sign in as "admin".',
+      fr: 'Supervision de la disponibilité des sites et services, avec alertes. Connectez-vous avec le compte « admin ».',
     },
-    questions: [port(3001), NODE],
+    questions: [port(3001), NODE, INITIAL_PASSWORD],
     source: `services:
   kuma:
     image: louislam/uptime-kuma:2.5.8
     environment:
       UPTIME_KUMA_DB_TYPE: sqlite
+    secrets: [admin_password]
+    ${UPTIME_KUMA_SETUP}
 -   ports:
 -     - "$PORT:3001"
     volumes:
@@ -36,6 +39,10 @@ export const uptimeKuma: Template = webApplication(
 +       skep.domain.port: "3001"
       placement:
         constraints: [node.hostname == $NODE]
+
+secrets:
+  admin_password:
+    environment: PASSWORD
 
 volumes:
   data:

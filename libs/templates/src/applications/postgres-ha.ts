@@ -1,5 +1,6 @@
 import { DUMP_JOB } from '../backup.ts';
-import { password, port, secret, type Template } from '../template.ts';
+import { password, secret, type Template } from '../template.ts';
+import { database } from '../variants.ts';
 
 const IMAGE = 'skep-postgres-ha:17.12';
 
@@ -110,7 +111,7 @@ fi
 exec etcd
 `;
 
-export const postgresHa: Template = {
+export const postgresHa: Template = database({
   name: 'postgres-ha',
   title: 'PostgreSQL with Patroni',
   category: 'database',
@@ -122,7 +123,6 @@ export const postgresHa: Template = {
   },
   buildsImage: true,
   questions: [
-    port(5433),
     password('Password for the database user "app"', 'Mot de passe de l’utilisateur « app »'),
     secret('CLUSTER_PASSWORD'),
   ],
@@ -151,8 +151,8 @@ export const postgresHa: Template = {
       default:
       cluster:
         aliases: [member]
-    ports:
-      - "$PORT:5432"
++   ports:
++     - "$PORT:5432"
     volumes:
       - data:/var/lib/postgresql/data
     shm_size: 256m
@@ -247,4 +247,4 @@ volumes:
     name: "\${COMPOSE_PROJECT_NAME}_etcd-{{.Task.Slot}}"
   dumps:
 `,
-};
+});

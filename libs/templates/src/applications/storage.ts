@@ -1,6 +1,6 @@
 import { DUMP_JOB, dumpHooks, postgresHooks } from '../backup.ts';
-import { webApplication } from '../domain.ts';
 import { NODE, password, port, type Template } from '../template.ts';
+import { database, webApplication } from '../variants.ts';
 
 export const rustfs: Template = webApplication(
   {
@@ -70,7 +70,7 @@ const REDIS_HOOKS = dumpHooks(
   ['/backup/dump.rdb'],
 );
 
-export const redis: Template = {
+export const redis: Template = database({
   name: 'redis',
   title: 'Redis',
   category: 'database',
@@ -80,7 +80,7 @@ export const redis: Template = {
     en: 'In-memory data store with persistence and password authentication.',
     fr: 'Base de données en mémoire, avec persistance et authentification par mot de passe.',
   },
-  questions: [port(6379), NODE, password('Password', 'Mot de passe')],
+  questions: [NODE, password('Password', 'Mot de passe')],
   source: `services:
   redis:
     image: redis:8.10-alpine
@@ -93,8 +93,8 @@ export const redis: Template = {
         requirepass "$$escaped"
         EOF
     secrets: [password]
-    ports:
-      - "$PORT:6379"
++   ports:
++     - "$PORT:6379"
     volumes:
       - data:/data
       - backup:/backup
@@ -116,9 +116,9 @@ volumes:
   data:
   backup:
 `,
-};
+});
 
-export const postgres: Template = {
+export const postgres: Template = database({
   name: 'postgres',
   title: 'PostgreSQL',
   category: 'database',
@@ -129,7 +129,6 @@ export const postgres: Template = {
     fr: 'Base de données relationnelle, avec un dump quotidien à 03:00 UTC. Les dumps sont conservés une semaine dans le volume « dumps ».',
   },
   questions: [
-    port(5432),
     NODE,
     password('Password for the database user "app"', 'Mot de passe de l’utilisateur « app »'),
   ],
@@ -141,8 +140,8 @@ export const postgres: Template = {
       POSTGRES_USER: app
       POSTGRES_PASSWORD_FILE: /run/secrets/password
     secrets: [password]
-    ports:
-      - "$PORT:5432"
++   ports:
++     - "$PORT:5432"
     volumes:
       - data:/var/lib/postgresql/data
       - backup:/backup
@@ -175,4 +174,4 @@ volumes:
   dumps:
   backup:
 `,
-};
+});

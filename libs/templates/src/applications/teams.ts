@@ -1,6 +1,7 @@
 import { dumpHooks, postgresHooks, sqliteHooks } from '../backup.ts';
-import { webApplication } from '../domain.ts';
-import { NODE, domain, password, port, secret, type Template } from '../template.ts';
+import { GITEA_SETUP, N8N_SETUP } from '../first-start.ts';
+import { INITIAL_PASSWORD, NODE, domain, password, port, secret, type Template } from '../template.ts';
+import { webApplication } from '../variants.ts';
 
 export const nextcloud: Template = webApplication(
   { example: 'cloud.example.com' },
@@ -126,14 +127,15 @@ export const gitea: Template = webApplication(
     keywords: ['git', 'forge', 'code', 'github', 'gitlab'],
     homepage: 'https://about.gitea.com',
     about: {
-      en: 'Git hosting with issues and code review. The first user to register becomes the administrator.',
-      fr: 'Hébergement Git avec tickets et revue de code. Le premier inscrit devient administrateur.',
+      en: 'Git hosting with issues and code review. Sign in as "admin".',
+      fr: 'Hébergement Git avec tickets et revue de code. Connectez-vous avec le compte « admin ».',
     },
     questions: [
       domain('git.example.com'),
       port(3000),
       port(2222, 'SSH_PORT', { en: 'SSH port for Git', fr: 'Port SSH pour Git' }),
       NODE,
+      INITIAL_PASSWORD,
       secret('SECRET_KEY'),
     ],
     source: `services:
@@ -150,12 +152,13 @@ export const gitea: Template = webApplication(
       GITEA__server__SSH_PORT: $SSH_PORT
       GITEA__database__DB_TYPE: sqlite3
       GITEA__security__INSTALL_LOCK: "true"
-      # The first user becomes the administrator. Set this to "true" afterwards to close registration.
-      GITEA__service__DISABLE_REGISTRATION: "false"
+      # An administrator creates the other users.
+      GITEA__service__DISABLE_REGISTRATION: "true"
       # Allow webhooks to call private addresses, such as those of the managers.
       GITEA__security__ALLOWED_HOST_LIST: external,private
       GITEA__security__SECRET_KEY__FILE: /run/secrets/secret_key
-    secrets: [secret_key]
+    secrets: [admin_password, secret_key]
+    ${GITEA_SETUP}
     ports:
 -     - "$PORT:3000"
       - "$SSH_PORT:22"
@@ -175,6 +178,8 @@ export const gitea: Template = webApplication(
         constraints: [node.hostname == $NODE]
 
 secrets:
+  admin_password:
+    environment: PASSWORD
   secret_key:
     environment: SECRET_KEY
 
@@ -256,10 +261,10 @@ export const n8n: Template = webApplication(
     keywords: ['automation', 'workflow', 'integration'],
     homepage: 'https://n8n.io',
     about: {
-      en: 'Workflow automation. Create the owner account on the first visit.',
-      fr: 'Automatisation de workflows. Créez le compte propriétaire à la première visite.',
+      en: 'Workflow automation. Sign in as "admin@example.com", and enter your own address in the settings.',
+      fr: 'Automatisation de workflows. Connectez-vous avec « admin@example.com », puis indiquez votre adresse dans les paramètres.',
     },
-    questions: [domain('flows.example.com'), port(5678), NODE],
+    questions: [domain('flows.example.com'), port(5678), NODE, INITIAL_PASSWORD],
     source: `services:
   n8n:
     image: n8nio/n8n:2.43.6
@@ -272,6 +277,8 @@ export const n8n: Template = webApplication(
 +     N8N_PROXY_HOPS: "1"
 -     # Remove this line when n8n runs behind an HTTPS reverse proxy.
 -     N8N_SECURE_COOKIE: "false"
+    secrets: [admin_password]
+    ${N8N_SETUP}
 -   ports:
 -     - "$PORT:5678"
     volumes:
@@ -286,6 +293,10 @@ export const n8n: Template = webApplication(
 +       skep.domain.port: "5678"
       placement:
         constraints: [node.hostname == $NODE]
+
+secrets:
+  admin_password:
+    environment: PASSWORD
 
 volumes:
   data:

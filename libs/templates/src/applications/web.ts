@@ -1,6 +1,12 @@
 import { dumpHooks } from '../backup.ts';
-import { webApplication } from '../domain.ts';
-import { NODE, domain, port, secret, type Template } from '../template.ts';
+import {
+  MATOMO_INSTALLER,
+  WORDPRESS_INSTALLER,
+  INSTALLER_GUARD,
+  installerGuardConfig,
+} from '../first-start.ts';
+import { NODE, domain, password, port, secret, type Template } from '../template.ts';
+import { webApplication } from '../variants.ts';
 
 export const website: Template = webApplication(
   { example: 'www.example.com' },
@@ -140,6 +146,8 @@ const mariadb = (name: string): string => `  db:
         constraints: [node.hostname == $NODE]
 `;
 
+const INSTALLER_PASSWORD = password('Password for the installer', 'Mot de passe de l’installateur');
+
 export const wordpress: Template = webApplication(
   { example: 'blog.example.com' },
   {
@@ -149,10 +157,10 @@ export const wordpress: Template = webApplication(
     keywords: ['blog', 'cms', 'php'],
     homepage: 'https://wordpress.org',
     about: {
-      en: 'Websites and blogs, with MariaDB. Create the administrator account on the first visit.',
-      fr: 'Sites et blogs, avec MariaDB. Créez le compte administrateur à la première visite.',
+      en: 'Websites and blogs, with MariaDB. Open the installer as "admin", with the generated password.',
+      fr: 'Sites et blogs, avec MariaDB. Ouvrez l’installateur avec le compte « admin » et le mot de passe généré.',
     },
-    questions: [port(8081), NODE, secret('DB_PASSWORD')],
+    questions: [port(8081), NODE, INSTALLER_PASSWORD, secret('DB_PASSWORD')],
     source: `services:
   web:
     image: wordpress:7.1-apache
@@ -167,7 +175,8 @@ export const wordpress: Template = webApplication(
 +     WORDPRESS_CONFIG_EXTRA: |
 +       define('WP_HOME', 'https://$HTTPS_DOMAIN');
 +       define('WP_SITEURL', 'https://$HTTPS_DOMAIN');
-    secrets: [db_password]
+    secrets: [db_password, installer_password]
+    ${INSTALLER_GUARD}
 -   ports:
 -     - "$PORT:80"
     volumes:
@@ -184,7 +193,10 @@ export const wordpress: Template = webApplication(
         constraints: [node.hostname == $NODE]
 
 ${mariadb('wordpress')}
+${installerGuardConfig(WORDPRESS_INSTALLER)}
 secrets:
+  installer_password:
+    environment: PASSWORD
   db_password:
     environment: DB_PASSWORD
 
@@ -205,10 +217,10 @@ export const matomo: Template = webApplication(
     keywords: ['analytics', 'statistics', 'visitors'],
     homepage: 'https://matomo.org',
     about: {
-      en: 'Self-hosted web analytics, with MariaDB. Create the administrator account on the first visit.',
-      fr: 'Mesure d’audience web auto-hébergée, avec MariaDB. Créez le compte administrateur à la première visite.',
+      en: 'Self-hosted web analytics, with MariaDB. Open the installer as "admin", with the generated password.',
+      fr: 'Mesure d’audience web auto-hébergée, avec MariaDB. Ouvrez l’installateur avec le compte « admin » et le mot de passe généré.',
     },
-    questions: [port(8084), NODE, secret('DB_PASSWORD')],
+    questions: [port(8084), NODE, INSTALLER_PASSWORD, secret('DB_PASSWORD')],
     source: `services:
   web:
     image: matomo:5.14.2-apache
@@ -220,7 +232,8 @@ export const matomo: Template = webApplication(
       MATOMO_DATABASE_DBNAME: matomo
       MATOMO_DATABASE_USERNAME: matomo
       MATOMO_DATABASE_PASSWORD_FILE: /run/secrets/db_password
-    secrets: [db_password]
+    secrets: [db_password, installer_password]
+    ${INSTALLER_GUARD}
 -   ports:
 -     - "$PORT:80"
     volumes:
@@ -237,7 +250,10 @@ export const matomo: Template = webApplication(
         constraints: [node.hostname == $NODE]
 
 ${mariadb('matomo')}
+${installerGuardConfig(MATOMO_INSTALLER)}
 secrets:
+  installer_password:
+    environment: PASSWORD
   db_password:
     environment: DB_PASSWORD
 

@@ -46,6 +46,10 @@ COPY wordpress/wp-config.php /usr/share/wordpress/
 STOPSIGNAL SIGWINCH
 ENTRYPOINT ["docker-entrypoint.sh"]
 
+# Debian has no Matomo. Its Apache serves a stub, which shows who can reach the installer.
+FROM wordpress AS matomo
+RUN mkdir -p /var/www/html/config && touch /var/www/html/index.php /var/www/html/matomo.js
+
 FROM base AS prometheus
 RUN mkdir /prometheus && chown nobody:nobody /prometheus
 USER nobody

@@ -140,6 +140,9 @@ function sourceWithParameters(template: Template): string {
     const remark = value === '' && isOptional === true ? 'optional' : value;
     return `#   ${name}${ask.en === name ? '' : `: ${ask.en}`}${remark === '' ? '' : ` (${remark})`}`;
   });
+  if (template.sourceWithPort !== undefined) {
+    lines.push(`# With a published port: swarm stack deploy --template ${template.name} -e PORT=... STACK`);
+  }
   if (withDomain !== undefined) {
     const { name, example = '' } = withDomain.parameter;
     lines.push(`# With a domain: swarm stack deploy --template ${template.name} -e ${name}=${example} STACK`);

@@ -3,7 +3,7 @@
 import { useEffect, useRef } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
-import { isGenerated, isValidDomain, type TemplateParameter } from '@skep/templates';
+import { isValidDomain, type TemplateParameter } from '@skep/templates';
 
 import { useRows } from '../../../live/live.tsx';
 import { CopyButton } from '../../../ui/controls/copy.tsx';
@@ -14,8 +14,6 @@ import { Panel } from '../../../ui/layout/panel.tsx';
 interface TemplateFieldsProps {
   readonly parameters: readonly TemplateParameter[];
   readonly values: Readonly<Record<string, string>>;
-  /** Whether the stack already exists and keeps its secrets. */
-  readonly exists: boolean;
   /** Number of deploy attempts. Each focuses the first invalid field. Errors are hidden before the first. */
   readonly tries: number;
   readonly onChange: (name: string, value: string) => void;
@@ -23,12 +21,10 @@ interface TemplateFieldsProps {
 
 /** Panel with a template's parameters. Generated secrets are not shown. */
 export function TemplateFields(props: TemplateFieldsProps) {
-  const { parameters, values, exists, tries, onChange } = props;
+  const { parameters, values, tries, onChange } = props;
   const t = useTranslations('templates');
   const locale = useLocale();
-  const visible = parameters.filter(
-    (question) => question.kind !== 'secret' && !(exists && isGenerated(question)),
-  );
+  const visible = parameters.filter(({ kind }) => kind !== 'secret');
   const hosts = useRows('nodes').flatMap(({ description }) => description?.hostname ?? []);
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => {

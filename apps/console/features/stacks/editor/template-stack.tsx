@@ -14,10 +14,13 @@ import {
   isValidDomain,
   missingParameters,
   selectVariant,
+  variantSources,
   type Template,
 } from '@skep/templates';
 
+import { call } from '../../../api/call.ts';
 import { useProjectSelection } from '../../../api/project.ts';
+import { currentData, useQuery } from '../../../api/use-request.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import type { Draft } from '../../../edit/drafts/use-draft.ts';
 import { carryEdits } from '../../../edit/files/carry-edits.ts';
@@ -96,6 +99,13 @@ function useTemplateVariables({ template, draft: { set }, value }: TemplateFormP
   const exists = useRows('stacks').some(({ name }) => name === stack);
   const generated = template.questions.filter(isGenerated);
   const passwords = generated.filter(({ kind }) => kind === 'password');
+  const stored = currentData(
+    useQuery(exists ? stack : undefined, (signal) => call('getStackSource', { params: { stack }, signal })),
+  );
+  // A stack lacks the secrets that its template has gained since the last deploy.
+  const kept = generated.filter(
+    ({ name }) => exists && (stored === undefined || name in (stored.variables ?? {})),
+  );
   // The restored passwords count as defaults, so that discarding the draft does not replace them.
   const [defaults] = useState<Values>(() => {
     const fresh = defaultValues(template, { node: undefined, randomBytes });
@@ -114,7 +124,7 @@ function useTemplateVariables({ template, draft: { set }, value }: TemplateFormP
     ...(dataNode === undefined ? {} : Object.fromEntries(nodes.map(({ name }) => [name, dataNode]))),
     ...values,
     // A new password would lock an existing stack out of its data.
-    ...(exists ? Object.fromEntries(generated.map(({ name }) => [name, UNCHANGED_SECRET])) : {}),
+    ...Object.fromEntries(kept.map(({ name }) => [name, UNCHANGED_SECRET])),
   };
   /** Returns the draft's variables after the editor has changed `variables`. */
   const toEntered = (next: Values): Values => ({
@@ -123,21 +133,21 @@ function useTemplateVariables({ template, draft: { set }, value }: TemplateFormP
     ),
     ...pick(values, passwords),
   });
-  return { variables, exists, passwords: exists ? [] : passwords, toEntered };
+  return { variables, exists, kept, passwords: passwords.filter((each) => !kept.includes(each)), toEntered };
 }
 
 function TemplateForm(props: TemplateFormProps) {
   const { template, draft, value, onDeployed } = props;
   const t = useTranslations('templates');
   const locale = useLocale();
-  const { variables, exists, passwords, toEntered } = useTemplateVariables(props);
+  const { variables, exists, kept, passwords, toEntered } = useTemplateVariables(props);
   useLeaveGuard(passwords.length > 0);
   /** Number of deploy attempts with missing parameters. */
   const [tries, setTries] = useState(0);
   const variant = selectVariant(template, variables);
   const isComplete =
     missingParameters(variant, variables).length === 0 && isValidDomain(variables[DOMAIN_VARIABLE] ?? '');
-  const isOutdated = value.origin !== template.source && value.origin !== template.withDomain?.source;
+  const isOutdated = !variantSources(template).includes(value.origin);
   const resolveConflict = (source: string) => draft.set({ ...value, source, origin: variant.source });
   const setParameter = (name: string, text: string) => {
     const next = { ...value.variables, [name]: name === DOMAIN_VARIABLE ? text.trim() : text };
@@ -191,9 +201,8 @@ function TemplateForm(props: TemplateFormProps) {
         templateVariables={variant.questions.map(({ name }) => name)}
         templateFields={
           <TemplateFields
-            parameters={variant.questions}
+            parameters={variant.questions.filter((each) => !kept.includes(each))}
             values={variables}
-            exists={exists}
             tries={tries}
             onChange={setParameter}
           />

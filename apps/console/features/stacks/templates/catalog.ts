@@ -1,5 +1,5 @@
 import { TEMPLATE_CATEGORIES } from '@skep/model/template-categories';
-import { searchTemplates, type Template } from '@skep/templates';
+import { searchTemplates, variantSources, type Template } from '@skep/templates';
 
 import type { Chip } from '../../../ui/lists/chips.ts';
 
@@ -41,8 +41,8 @@ const FEATURES = [
   ['schedule', /^[^#\n]*\bskep\.schedule\b/m],
 ] as const;
 
-/** Returns the features that a template's Compose file sets up, with or without its optional domain. */
-export function templateFeatures({ source, withDomain }: Template): readonly (typeof FEATURES)[number][0][] {
-  const text = `${source}\n${withDomain?.source ?? ''}`;
+/** Returns the features that a template's Compose file sets up, in any variant. */
+export function templateFeatures(template: Template): readonly (typeof FEATURES)[number][0][] {
+  const text = variantSources(template).join('\n');
   return FEATURES.filter(([, pattern]) => pattern.test(text)).map(([feature]) => feature);
 }

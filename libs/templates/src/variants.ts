@@ -38,9 +38,37 @@ export function webApplication(
   };
 }
 
+const DATABASE_PORT: TemplateParameter = {
+  name: 'PORT',
+  kind: 'port',
+  isOptional: true,
+  ask: {
+    en: 'Published port, only for clients outside the cluster',
+    fr: 'Port publié, uniquement pour les clients hors du cluster',
+  },
+};
+
+/** Defines a database, which publishes no port by default. A line that starts with `+` applies only if `PORT` is set. */
+export function database(template: Omit<Template, 'sourceWithPort'>): Template {
+  return {
+    ...template,
+    questions: [DATABASE_PORT, ...template.questions],
+    source: linesWith('-', template.source),
+    sourceWithPort: linesWith('+', template.source),
+  };
+}
+
+/** Returns the Compose files of all variants of a template. */
+export function variantSources({ source, sourceWithPort, withDomain }: Template): readonly string[] {
+  return [source, sourceWithPort, withDomain?.source].filter((text) => text !== undefined);
+}
+
 /** Returns the Compose file and the parameters that apply to these values. The domain is the first parameter. */
 export function selectVariant(template: Template, values: Values): Template {
-  const { withDomain, ...common } = template;
+  const { withDomain, sourceWithPort, ...common } = template;
+  if (sourceWithPort !== undefined && (values[DATABASE_PORT.name] ?? '').trim() !== '') {
+    return { ...common, source: sourceWithPort };
+  }
   if (withDomain === undefined) {
     return template;
   }
