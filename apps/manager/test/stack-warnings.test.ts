@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import type { Client } from '@skep/contract';
 import { readStackText } from '@skep/controlplane/gitops';
-import { parseCompose, socketWarnings } from '@skep/controlplane/stacks';
+import { parseCompose, parseVariables, socketWarnings } from '@skep/controlplane/stacks';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
@@ -93,9 +93,10 @@ test.each([
     ]),
   );
   const commit = { read: () => Promise.resolve(entries), list: () => Promise.resolve([]) };
-  const stack = await readStackText({ name: 'shop' }, commit, (input) =>
-    Promise.resolve(parseCompose(input, new Map())),
-  );
+  const stack = await readStackText({ name: 'shop' }, commit, {
+    compose: (input) => Promise.resolve(parseCompose(input, new Map())),
+    variables: (input) => Promise.resolve(parseVariables(input)),
+  });
   expect(stack.paths).toEqual(paths);
   expect(stack.warnings[0]?.message).toContain('$b in A (.env:1)');
 });

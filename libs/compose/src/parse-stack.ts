@@ -14,6 +14,7 @@ import {
   type Finding,
   type Report,
 } from './diagnostics/diagnostics.ts';
+import { LimitFinding, limitedAt } from './diagnostics/limit-finding.ts';
 import { groupWarnings } from './diagnostics/warnings.ts';
 import { ComposeLoader } from './files/compose-loader.ts';
 import { withActiveProfiles } from './files/profiles.ts';
@@ -38,8 +39,10 @@ import { findDataDirectories } from './specs/relative-mounts.ts';
 import { oneShotCandidates, toServiceSpec } from './specs/service.ts';
 import { resolveSidecars } from './specs/sidecars.ts';
 import { checkSingleService } from './specs/single-service.ts';
+import { spendOnSpec } from './specs/spec-size.ts';
 import type { StackContext } from './specs/stack-context.ts';
 import { PROJECT_NAME } from './text/builtin-variables.ts';
+import { stackBudget } from './text/limits.ts';
 import type { VariableNames, Variables } from './tree/interpolate.ts';
 import { isExtension, locationAt, type Tree } from './tree/tree.ts';
 import { YamlText } from './tree/yaml-text.ts';
@@ -119,6 +122,9 @@ export function parseStack(input: StackInput): StackResult {
   try {
     return readStack(input);
   } catch (error) {
+    if (error instanceof LimitFinding && error.finding.place !== undefined) {
+      return { ok: false, diagnostics: [toDiagnostic(error.finding, error.finding.place)], missing: [] };
+    }
     if (error instanceof RangeError) {
       return failure('the Compose file is too large or too deeply nested');
     }
@@ -137,7 +143,8 @@ function readStack(input: StackInput): StackResult {
   const report: Report = (finding) => void findings.push(finding);
   const deployedFiles = input.files === undefined && kept !== undefined ? deployedFilesOf(kept) : [];
   const files = new StackFiles(input.files ?? {}, deployedFiles);
-  const merged = new ComposeLoader({ files, names, report, isBuilding }).read(source, {
+  const budget = stackBudget();
+  const merged = new ComposeLoader({ files, names, report, budget, isBuilding }).read(source, {
     folder: '',
     variables,
   });
@@ -148,7 +155,7 @@ function readStack(input: StackInput): StackResult {
   const active = merged && withActiveProfiles(merged, { variable, report });
   const root = active && withSettingLabels(active, report);
   const finish = (stack?: () => StackSpecs): StackResult => {
-    const specs = stack?.();
+    const specs = root && stack && withLimitLocation(root, stack);
     findings.push(...encryptedVariables(names, variables));
     const diagnostics = resolveFindings(root, source, findings);
     const { missing } = files;
@@ -169,6 +176,7 @@ function readStack(input: StackInput): StackResult {
   return finish(() => {
     const bundled = new BundledFiles();
     const builds = isBuilding ? buildsOf({ root, file, stackName: name, variables, report }) : [];
+    limitedAt({ path: ['services'], atKey: true }, () => spendOnSpec(builds, stackBudget()));
     const binds = relativeBindsOf(file);
     const context: StackContext = {
       relations: relationsOf(file),
@@ -185,6 +193,7 @@ function readStack(input: StackInput): StackResult {
       locations: new DirectoryLocations(binds, file['x-skep']?.data_directories, input.directories),
       kept,
       report,
+      budget,
     };
     findDataDirectories(binds, context);
     return toStackSpecs(context, (services) => ({
@@ -198,6 +207,19 @@ function readStack(input: StackInput): StackResult {
       stored: toStoredText(source, names, input.variables ?? {}),
     }));
   });
+}
+
+/** Adds the location in the merged document to a limit that has only a path. @throws LimitFinding */
+function withLimitLocation<T>(root: Tree, work: () => T): T {
+  try {
+    return work();
+  } catch (error: unknown) {
+    if (!(error instanceof LimitFinding)) {
+      throw error;
+    }
+    const { path, atKey, place = locationAt(root, path, atKey) } = error.finding;
+    throw new LimitFinding(error.message, { path, place });
+  }
 }
 
 /** Locates the findings and sorts them: errors, dangerous warnings, then the other warnings, each in file order. */
@@ -302,9 +324,16 @@ function toStackSpecs(
     report({ severity: 'error', path: ['services'], message: 'a stack needs at least one service' });
   }
   checkSingleService(context);
+  // The result has its own limit, because a setting can be copied to other services, as by `volumes_from`.
+  const output = stackBudget();
   const specs = [...(file.services ?? [])].map(([key, service]) => {
     checkService(key, service, context);
-    return validate(ServiceSpec, toServiceSpec(key, service, context), ['services', key], report);
+    const path = ['services', key];
+    return limitedAt({ path, atKey: true }, () => {
+      const spec = toServiceSpec(key, service, context);
+      spendOnSpec(spec, output);
+      return validate(ServiceSpec, spec, path, report);
+    });
   });
   const services = resolveSidecars(specs, context);
   checkVolumes(services, context);

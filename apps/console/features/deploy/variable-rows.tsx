@@ -5,7 +5,8 @@ import { Eye, EyeOff, FileUp, Plus, Undo2, X } from 'lucide-react';
 import { useId, useRef, useState, type ClipboardEvent } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { listEnvFile } from '@skep/compose/env-file';
+import { listEnvFile, type EnvEntry } from '@skep/compose/env-file';
+import { LimitError } from '@skep/kernel/budget';
 
 import { SOURCE_BYTES_MAX, textOf } from '../../edit/files/stack-files.ts';
 import { variableErrors, withEntries, type VariableRow } from '../../edit/service/variable-rows.ts';
@@ -26,6 +27,18 @@ interface VariableRowsProps {
   readonly onChange: (rows: readonly VariableRow[]) => void;
 }
 
+/** Returns undefined for a text that is too large, before or after its variables are expanded. */
+function entriesOf(text: string): EnvEntry[] | undefined {
+  try {
+    return text.length > SOURCE_BYTES_MAX ? undefined : listEnvFile(text);
+  } catch (error: unknown) {
+    if (error instanceof LimitError) {
+      return undefined;
+    }
+    throw error;
+  }
+}
+
 /** Editable environment variables. A `.env` text that is pasted into a name fills the rows. */
 export function VariableRows({ rows, base, error, onChange }: VariableRowsProps) {
   const t = useTranslations('deploy');
@@ -34,7 +47,7 @@ export function VariableRows({ rows, base, error, onChange }: VariableRowsProps)
   const shown = rows.length === 0 ? [BLANK] : rows;
   const errors = variableErrors(shown);
   const importText = (text: string | undefined) => {
-    const entries = text === undefined || text.length > SOURCE_BYTES_MAX ? undefined : listEnvFile(text);
+    const entries = text === undefined ? undefined : entriesOf(text);
     const isValid = entries !== undefined && entries.length <= IMPORTED_MAX;
     setImported(isValid ? entries.length : 'failed');
     onChange(isValid ? withEntries(rows, entries) : rows);

@@ -14,6 +14,9 @@ import {
   type Document,
 } from 'yaml';
 
+import type { Budget } from '@skep/kernel/budget';
+
+import { VALUE_SIZE, stackBudget } from '../text/limits.ts';
 import { aliasTargets, isMergeKey } from '../tree/yaml-nodes.ts';
 import { YamlPrinter } from './yaml-printer.ts';
 
@@ -114,16 +117,18 @@ export class YamlEditor {
   }
 
   /** Returns a text that is equal for nodes with equal content. */
-  fingerprint(source: unknown): string {
+  fingerprint(source: unknown, budget: Budget = stackBudget()): string {
     const node = this.resolve(source);
+    budget.spend(VALUE_SIZE + (textOf(node)?.length ?? 0));
     if (isMap(node)) {
-      const entries = [...this.entriesOf(node)].map(
-        ([key, value]) => `${JSON.stringify(key)}:${this.fingerprint(value)}`,
-      );
+      const entries = [...this.entriesOf(node)].map(([key, value]) => {
+        budget.spend(key.length);
+        return `${JSON.stringify(key)}:${this.fingerprint(value, budget)}`;
+      });
       return `{${entries.toSorted().join()}}`;
     }
     return isSeq(node)
-      ? `[${node.items.map((item) => this.fingerprint(item)).join()}]`
+      ? `[${node.items.map((item) => this.fingerprint(item, budget)).join()}]`
       : JSON.stringify(textOf(node) ?? null);
   }
 

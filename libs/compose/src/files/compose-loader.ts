@@ -1,5 +1,8 @@
 import { decodeText, ownValue, withLineFeeds } from '@skep/kernel';
+import type { Budget } from '@skep/kernel/budget';
 import type { DocumentPath, SourceLocation, Report } from '../diagnostics/diagnostics.ts';
+import { LimitFinding, limitedAt } from '../diagnostics/limit-finding.ts';
+import { VALUE_SIZE } from '../text/limits.ts';
 import { interpolate, type VariableNames, type Variables } from '../tree/interpolate.ts';
 import { mergeTrees } from '../tree/merge.ts';
 import {
@@ -9,13 +12,15 @@ import {
   mapTree,
   fingerprintOf,
   nullTree,
+  sizeOf,
   treeAt,
   withEntries,
-  type ScalarTree,
   type Tree,
 } from '../tree/tree.ts';
 import { YamlText } from '../tree/yaml-text.ts';
+import { tokenBudget } from '../tree/yaml-tokens.ts';
 import { readEnvFile } from './env-files.ts';
+import { onlyService, parseExtends, scalarOf, type ExtendsTarget } from './extended-services.ts';
 import { withPathsFrom } from './relative-paths.ts';
 import { folderOf, pathFrom, type StackFiles } from './stack-files.ts';
 
@@ -23,6 +28,7 @@ interface LoaderOptions {
   readonly files: StackFiles;
   readonly names: VariableNames;
   readonly report: Report;
+  readonly budget: Budget;
   /** See StackInput. */
   readonly isBuilding: boolean;
 }
@@ -52,61 +58,69 @@ function fileRequest(file: string, folder: string, variables: Variables): FileRe
   return { path, folder: folderOf(path), variables };
 }
 
-interface ExtendsTarget {
-  /** Another Compose file. If absent, the base is in the same file. */
-  readonly file?: string;
-  readonly from: string;
-}
-
-/** Parses `extends: name` or `extends: {file, service}`. */
-function parseExtends(directive: Tree): ExtendsTarget {
-  const from = scalarOf(directive.kind === 'scalar' ? directive : childOf(directive, 'service'))?.text ?? '';
-  const file = scalarOf(childOf(directive, 'file'))?.text;
-  return file === undefined ? { from } : { from, file };
-}
-
 /** Maximum nesting depth of `include` and `extends` files. */
 const DEPTH_MAX = 16;
+/** Maximum length of a chain of services that extend each other in one file. */
+const CHAIN_MAX = 100;
+/** The minimum cost of a reference to a Compose file, which limits the number of merges. */
+const REFERENCE_SIZE = 2048;
 
 /** Builds the merged document of a stack from its YAML documents, their `include` files and `extends`. */
 export class ComposeLoader {
   readonly #files: StackFiles;
   readonly #names: VariableNames;
   readonly #report: Report;
+  readonly #budget: Budget;
   readonly #isBuilding: boolean;
+  /** The interpolated documents of the files that `extends` has read, by variables and file. */
+  readonly #bases = new Map<Variables, Map<YamlText, readonly Tree[] | undefined>>();
+  readonly #texts = new Map<string, YamlText>();
+  readonly #tokens = tokenBudget();
   /** The files that are being read, for cycle detection. */
   readonly #loading: string[] = [];
 
-  constructor({ files, names, report, isBuilding }: LoaderOptions) {
+  constructor({ files, names, report, budget, isBuilding }: LoaderOptions) {
     this.#files = files;
     this.#names = names;
     this.#report = report;
+    this.#budget = budget;
     this.#isBuilding = isBuilding;
   }
 
-  /** Resolves `include` and `extends` in each document and then merges it, as Compose does. Undefined for invalid YAML. */
+  /**
+   * Resolves `include` and `extends` in each document and then merges it, as Compose does. Undefined for invalid YAML.
+   * @throws LimitFinding
+   */
   read(text: YamlText, scope: Scope): Tree | undefined {
-    const { folder, variables } = scope;
+    const documents = this.#interpolate(text, scope.variables);
+    return documents && this.#merge(documents, scope, text.start());
+  }
+
+  #interpolate(text: YamlText, variables: Variables): readonly Tree[] | undefined {
     const errors = text.syntaxErrors();
     if (errors.length > 0) {
       errors.forEach(this.#report);
       return undefined;
     }
-    const trees = text.trees(this.#report).map((tree) =>
+    return text.trees(this.#report).map((tree) =>
       interpolate(tree, {
         variables,
         names: this.#names,
         report: this.#report,
+        budget: this.#budget,
         isBuilding: this.#isBuilding,
       }),
     );
-    return trees.reduce(
+  }
+
+  #merge(documents: readonly Tree[], scope: Scope, start: SourceLocation): Tree {
+    return documents.reduce(
       (earlier, tree) => {
-        const document = withPathsFrom(folder, tree);
+        const document = withPathsFrom(scope.folder, tree, this.#budget);
         const below = mergeTrees(earlier, this.#included(document, scope));
         return mergeTrees(below, this.#withExtended(document, { ...scope, below }));
       },
-      scope.below ?? nullTree(text.start()),
+      scope.below ?? nullTree(start),
     );
   }
 
@@ -120,22 +134,50 @@ export class ComposeLoader {
       reportError(`${path} includes itself, or is nested more than ${String(DEPTH_MAX)} levels deep`);
       return undefined;
     }
-    const bytes = this.#files.read(path);
-    if (bytes === undefined) {
-      reportError(`file "${path}" was not found; send it with the Compose file`);
-      return undefined;
-    }
-    const text = decodeText(bytes, path);
-    if (!text.ok) {
-      reportError(text.error.message);
-      return undefined;
-    }
     this.#loading.push(key);
     try {
-      return this.read(new YamlText(withLineFeeds(text.value), path), scope);
+      return limitedAt(at, () => {
+        this.#budget.spend(REFERENCE_SIZE);
+        const text = this.#parse(path, reportError);
+        if (text === undefined || scope.only === undefined) {
+          return text && this.read(text, scope);
+        }
+        const documents = this.#baseDocuments(text, scope.variables);
+        const needed = documents && onlyService(documents, scope.only);
+        needed?.forEach((document) => this.#budget.spend(sizeOf(document)));
+        return needed && this.#merge(needed, scope, text.start());
+      });
     } finally {
       this.#loading.pop();
     }
+  }
+
+  /** Parses each file once, however often it is used. */
+  #parse(path: string, reportError: (message: string) => void): YamlText | undefined {
+    if (!this.#texts.has(path)) {
+      const bytes = this.#files.read(path);
+      if (bytes === undefined) {
+        reportError(`file "${path}" was not found; send it with the Compose file`);
+        return undefined;
+      }
+      const text = decodeText(bytes, path);
+      if (!text.ok) {
+        reportError(text.error.message);
+        return undefined;
+      }
+      this.#budget.spend(text.value.length);
+      this.#texts.set(path, new YamlText(withLineFeeds(text.value), path, this.#tokens));
+    }
+    return this.#texts.get(path);
+  }
+
+  #baseDocuments(text: YamlText, variables: Variables): readonly Tree[] | undefined {
+    const byText = this.#bases.get(variables) ?? new Map<YamlText, readonly Tree[] | undefined>();
+    this.#bases.set(variables, byText);
+    if (!byText.has(text)) {
+      byText.set(text, this.#interpolate(text, variables));
+    }
+    return byText.get(text);
   }
 
   #withExtended(root: Tree, { folder, variables, below, only }: Scope): Tree {
@@ -152,6 +194,9 @@ export class ComposeLoader {
         const hasExtends = service?.kind === 'map' && directive !== undefined && !isNull(directive);
         const baseOf = ({ file, from }: ExtendsTarget): Tree | undefined => {
           const at = { path: ['services', name, 'extends'], place: (directive ?? services).place };
+          if (chain.length >= CHAIN_MAX) {
+            throw new LimitFinding(`extends is nested more than ${String(CHAIN_MAX)} levels deep`, at);
+          }
           const other =
             file === undefined
               ? undefined
@@ -161,6 +206,9 @@ export class ComposeLoader {
             const message = `cannot extend service "${from}": it is not defined, or it extends itself`;
             this.#report({ severity: 'error', ...at, message });
           }
+          limitedAt(at, () =>
+            this.#budget.spend(file === undefined && base !== undefined ? sizeOf(base) : 0),
+          );
           return base;
         };
         const localBase = (from: string): Tree | undefined =>
@@ -234,7 +282,8 @@ export class ComposeLoader {
         });
       }
     }
-    const all = { ...Object.fromEntries(values), ...variables };
+    const all = values.size === 0 ? variables : { ...Object.fromEntries(values), ...variables };
+    limitedAt(at, () => this.#budget.spend(all === variables ? 0 : VALUE_SIZE * Object.keys(all).length));
     return files.reduce<Tree | undefined>(
       (below, file) =>
         this.#readFile({ path: pathFrom(folder, file), folder: projectDirectory, variables: all, below }, at),
@@ -255,6 +304,7 @@ export class ComposeLoader {
       at,
       severity: 'warning',
       report: this.#report,
+      budget: this.#budget,
       valueOf: (key) => ownValue(variables, key),
       fallback: (key) => values.get(key),
     });
@@ -293,6 +343,3 @@ export class ComposeLoader {
     return withEntries(root, changes);
   }
 }
-
-const scalarOf = (tree: Tree | undefined): ScalarTree | undefined =>
-  tree?.kind === 'scalar' && !isNull(tree) ? tree : undefined;

@@ -1,5 +1,7 @@
 import { decodeText } from '@skep/kernel';
+import type { Budget } from '@skep/kernel/budget';
 import type { Finding, Report } from '../diagnostics/diagnostics.ts';
+import { limitedAt } from '../diagnostics/limit-finding.ts';
 import {
   UNSET_SUMMARY,
   describeUnset,
@@ -9,7 +11,8 @@ import {
   type EnvFileOptions,
 } from '../text/env-file.ts';
 
-interface Options extends EnvFileOptions {
+interface Options extends Omit<EnvFileOptions, 'file'> {
+  readonly budget: Budget;
   /** Where the Compose file refers to the env file. */
   readonly at: Pick<Finding, 'path' | 'place'>;
   /** The severity of a line that cannot be parsed. */
@@ -17,7 +20,7 @@ interface Options extends EnvFileOptions {
   readonly report: Report;
 }
 
-/** Parses an env file of a stack, and reports its problems and unset variables. */
+/** Parses an env file of a stack, and reports its problems and unset variables. @throws LimitFinding */
 export function readEnvFile(
   name: string,
   bytes: Uint8Array,
@@ -27,7 +30,11 @@ export function readEnvFile(
   if (!text.ok) {
     report({ severity, ...at, message: text.error.message });
   }
-  const file = parseEnvFile(text.ok ? text.value : '', options);
+  const file = limitedAt(at, () => {
+    // A file that is not text has a cost too.
+    options.budget.spend(text.ok ? 0 : bytes.length);
+    return parseEnvFile(text.ok ? text.value : '', { ...options, file: name });
+  });
   for (const { line, message } of file.problems.slice(0, 10)) {
     report({ severity, ...at, message: `${name}, line ${String(line)}: ${message}` });
   }

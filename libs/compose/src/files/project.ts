@@ -3,6 +3,7 @@ import { parseBooleanOption } from '@skep/model';
 
 import { PROJECT_NAME, STACK_FOLDER } from '../text/builtin-variables.ts';
 import { parseEnvFile, type EnvFile } from '../text/env-file.ts';
+import { variablesBudget } from '../text/limits.ts';
 import type { Variables } from '../tree/interpolate.ts';
 import { COMPOSE_FILE_NAMES, OVERRIDE_FILE_NAMES } from './joined-texts.ts';
 import { pathFrom } from './stack-files.ts';
@@ -31,7 +32,7 @@ export interface Project {
 
 /**
  * Selects the compose files and variables of a command, as Docker Compose does.
- * @throws SwarmError `invalid_argument` if there is no compose file.
+ * @throws SwarmError `invalid_argument` if there is no compose file, or if the env files exceed their limit.
  */
 export function findProject(options: ProjectOptions): Project {
   const { name, cwd, env, composeFile, isFile, readText } = options;
@@ -42,11 +43,14 @@ export function findProject(options: ProjectOptions): Project {
     [STACK_FOLDER, folderOf(composeFile)],
   ]);
   const envFiles = new Map<string, EnvFile>();
+  const budget = variablesBudget();
   /** Later paths override earlier ones, but not the variables that are already set. */
   const load = (paths: readonly string[]): void => {
     const loaded = new Map<string, string>();
     for (const path of paths) {
       const file = parseEnvFile(readText(path), {
+        file: path,
+        budget,
         valueOf: (key) => variables.get(key),
         fallback: (key) => loaded.get(key) ?? defaults.get(key),
       });

@@ -1,3 +1,5 @@
+import type { Budget } from '@skep/kernel/budget';
+
 import { asMap } from '../tree/merge.ts';
 import { entriesOf, textTree, treeAt, withEntries, type Tree } from '../tree/tree.ts';
 import { isRemoteContext, pathFrom } from './stack-files.ts';
@@ -6,12 +8,14 @@ import { isRemoteContext, pathFrom } from './stack-files.ts';
  * Rewrites the relative paths of a document in `folder` so that they are relative to the stack's directory. Volume
  * names are unchanged.
  */
-export function withPathsFrom(folder: string, root: Tree): Tree {
+export function withPathsFrom(folder: string, root: Tree, budget: Budget): Tree {
   if (folder === '' || root.kind !== 'map') {
     return root;
   }
-  const rebase = (tree: Tree): Tree =>
-    tree.kind === 'scalar' && tree.text !== '' ? { ...tree, text: pathFrom(folder, tree.text) } : tree;
+  const rebase = (tree: Tree): Tree => {
+    budget.spend(folder.length);
+    return tree.kind === 'scalar' && tree.text !== '' ? { ...tree, text: pathFrom(folder, tree.text) } : tree;
+  };
   const services = mapValues(treeAt(root, ['services']), (service) =>
     withChanges(service, {
       env_file: (files) =>

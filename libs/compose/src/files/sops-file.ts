@@ -1,9 +1,12 @@
 // The structure of a file that SOPS has encrypted. Its keys are plain text, so the parser needs no private key.
 import { isMap, isScalar, isSeq, parseAllDocuments, stringify, type Scalar } from 'yaml';
 
-import { decodeText, fail, isRecord, ok, present, type Result } from '@skep/kernel';
+import { decodeText, errorMessage, fail, isRecord, ok, present, type Result } from '@skep/kernel';
+import { Budget, LimitError } from '@skep/kernel/budget';
 
 import { parseEnvFile } from '../text/env-file.ts';
+import { nodeProblems, rangeOfNode, TOO_DEEP } from '../tree/yaml-nodes.ts';
+import { lineAt, spendOnTokens, tokenBudget } from '../tree/yaml-tokens.ts';
 
 export interface SopsValue {
   /** The keys from the root to the value, without list indexes. They are the authenticated data of its encryption. */
@@ -43,8 +46,28 @@ export function hasSopsMac(bytes: Uint8Array): boolean {
   return text.ok && /mac"?\s*[:=]\s*["']?ENC\[AES256_GCM,/.test(text.value);
 }
 
-/** Returns undefined for a plain file, and the reason for an encrypted one that cannot be read. */
-export function parseSopsFile(path: string, bytes: Uint8Array): SopsFile | string | undefined {
+/** The cost of a value in addition to its keys. A manager decrypts each value separately. */
+const SOPS_VALUE_SIZE = 128;
+
+/** The budget of all encrypted files of a stack. */
+export const sopsBudget = (): Budget =>
+  new Budget(
+    4 * 1024 * 1024,
+    'the files that SOPS has encrypted have too many values or too long keys; encrypt large files with --input-type binary',
+  );
+
+/** Pays for a value at an offset of a file. */
+type Spend = (keys: readonly string[], offset: number) => void;
+
+/**
+ * Returns undefined for a plain file, and the reason for an encrypted one that cannot be read.
+ * @throws LimitError with the file and line.
+ */
+export function parseSopsFile(
+  path: string,
+  bytes: Uint8Array,
+  budget: Budget = sopsBudget(),
+): SopsFile | string | undefined {
   const decoded = decodeText(bytes, path);
   if (!decoded.ok || !hasSopsMac(bytes)) {
     return undefined;
@@ -53,13 +76,27 @@ export function parseSopsFile(path: string, bytes: Uint8Array): SopsFile | strin
   if (/^\[sops\]$/m.test(text)) {
     return `${path} is encrypted in the INI format of SOPS, which Skep does not read; encrypt it with --input-type binary`;
   }
-  const file = /^sops_mac=/m.test(text) ? parseDotenv(path, text) : parseDocuments(path, text);
+  const spend: Spend = (keys, offset) => {
+    try {
+      // All keys of a value are authenticated with it.
+      budget.spend(keys.reduce((sum, key) => sum + key.length + 1, SOPS_VALUE_SIZE));
+    } catch (error: unknown) {
+      throw limitAt(path, lineAt(text, offset), errorMessage(error));
+    }
+  };
+  const file = /^sops_mac=/m.test(text) ? parseDotenv(path, text, spend) : parseDocuments(path, text, spend);
   return (
     file ?? `${path} is encrypted with SOPS, but its structure is damaged; restore it, or encrypt it again`
   );
 }
 
-function parseDotenv(path: string, text: string): SopsFile | undefined {
+const limitAt = (path: string, line: number, message: string): LimitError =>
+  new LimitError(`${path}, line ${String(line)}: ${message}`);
+
+function parseDotenv(path: string, text: string, spend: Spend): SopsFile | undefined {
+  for (const { index } of text.matchAll(/(?<=^|\n)[^#\n]/g)) {
+    spend([], index);
+  }
   const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   if (lines.some((line) => !line.includes('='))) {
     return undefined;
@@ -86,20 +123,29 @@ function parseDotenv(path: string, text: string): SopsFile | undefined {
   };
 }
 
-function parseDocuments(path: string, text: string): SopsFile | undefined {
-  const documents = parseAllDocuments(text, { intAsBigInt: true });
+function parseDocuments(path: string, text: string, spend: Spend): SopsFile | undefined {
+  const exceeded = spendOnTokens(text, tokenBudget());
+  if (exceeded !== undefined) {
+    throw limitAt(path, exceeded.line, exceeded.message);
+  }
+  // The library's check for duplicate keys is quadratic.
+  const documents = parseAllDocuments(text, { intAsBigInt: true, uniqueKeys: false, prettyErrors: false });
+  const [problem] = documents.flatMap((document) => nodeProblems(document));
+  if (problem?.message === TOO_DEEP) {
+    throw limitAt(path, lineAt(text, problem.range[0]), TOO_DEEP);
+  }
   const roots = documents.flatMap(({ contents, errors }) =>
     isMap(contents) && errors.length === 0 ? contents : [],
   );
   // SOPS writes no aliases.
   const metadata: unknown =
     roots.length === documents.length ? roots[0]?.get('sops', true)?.toJSON() : undefined;
-  if (!isRecord(metadata)) {
+  if (problem !== undefined || !isRecord(metadata)) {
     return undefined;
   }
   roots.forEach((root) => root.delete('sops'));
   const values: SopsValue[] = [];
-  const trees = roots.map((root) => collect(root, [], values));
+  const trees = roots.map((root) => collect(root, [], { values, spend }));
   const isJson = text.trimStart().startsWith('{');
   const isBinary =
     isJson && !/\.json$/i.test(path) && values.map(({ keys }) => keys.join(':')).join() === 'data';
@@ -132,21 +178,28 @@ function readMetadata(
 }
 
 /** Adds the values of a node to `values`, and returns it as plain data. A Map keeps the order of numeric keys. */
-function collect(node: unknown, keys: readonly string[], values: SopsValue[]): unknown {
+function collect(
+  node: unknown,
+  keys: readonly string[],
+  into: { readonly values: SopsValue[]; readonly spend: Spend },
+): unknown {
+  into.spend(keys, rangeOfNode(node)?.[0] ?? 0);
   if (isMap(node)) {
     return new Map(
-      node.items.map(({ key, value }) => [String(key), collect(value, [...keys, String(key)], values)]),
+      node.items.map(({ key, value }) => [String(key), collect(value, [...keys, String(key)], into)]),
     );
   }
   if (isSeq(node)) {
     // A comment in a list becomes an item.
-    const items = node.items.filter((item) => parseSopsValue(String(item))?.type !== 'comment');
-    return items.map((item) => collect(item, keys, values));
+    const items = node.items.filter(
+      (item) => !isScalar(item) || parseSopsValue(String(item))?.type !== 'comment',
+    );
+    return items.map((item) => collect(item, keys, into));
   }
   if (!isScalar(node) || node.value === null) {
     return null;
   }
-  values.push({ keys, text: macTextOf(node) });
+  into.values.push({ keys, text: macTextOf(node) });
   return node.value;
 }
 
@@ -250,7 +303,7 @@ export function renderSopsVariable(
   if (text.includes('$') && !text.trimStart().startsWith("'")) {
     return reject('contains $, but encrypted values are not interpolated; put it in single quotes');
   }
-  const file = parseEnvFile(dotenvLine('NAME', text), { valueOf: () => undefined });
+  const file = parseEnvFile(dotenvLine('NAME', text), { file: path, valueOf: () => undefined });
   return file.problems.length === 0
     ? ok(file.values.get('NAME') ?? '')
     : reject('has unbalanced quotes; correct it');

@@ -2,9 +2,11 @@ import { Lexer, isScalar } from 'yaml';
 
 import type { Finding } from '../diagnostics/diagnostics.ts';
 import { HOME, IMPLICIT_VARIABLES } from '../text/builtin-variables.ts';
+import { stackBudget } from '../text/limits.ts';
 import { interpolate, type VariableNames, type Variables } from '../tree/interpolate.ts';
 import { aliasTargets, valuesUnder } from '../tree/yaml-nodes.ts';
 import { YamlText } from '../tree/yaml-text.ts';
+import { LEXER_MARKERS, SCALAR_MARKER } from '../tree/yaml-tokens.ts';
 
 /** The placeholder for a secret or variable value that is not stored. It means "keep the value in the cluster". */
 export const UNCHANGED = '<unchanged>';
@@ -31,7 +33,8 @@ export function withoutSecrets(text: string, variables: Variables = {}): StoredT
     }
     const findings: Finding[] = [];
     const trees = source.trees((finding) => void findings.push(finding));
-    trees.forEach((tree) => interpolate(tree, { variables: {}, names, report: () => undefined }));
+    const budget = stackBudget();
+    trees.forEach((tree) => interpolate(tree, { variables: {}, names, budget, report: () => undefined }));
     return findings.some(({ severity }) => severity === 'error')
       ? UNREADABLE
       : toStoredText(source, names, variables);
@@ -95,7 +98,7 @@ function redactComments(text: string, secretValues: ReadonlySet<string>): string
   let out = '';
   let before = '';
   for (const lexeme of new Lexer().lex(text)) {
-    const isComment = lexeme.startsWith('#') && before !== SCALAR;
+    const isComment = lexeme.startsWith('#') && before !== SCALAR_MARKER;
     before = lexeme;
     if (!LEXER_MARKERS.has(lexeme)) {
       out += isComment ? redactComment(lexeme, secretValues) : lexeme;
@@ -103,10 +106,6 @@ function redactComments(text: string, secretValues: ReadonlySet<string>): string
   }
   return out;
 }
-
-/** The YAML lexer emits control characters as markers. They are not part of the source. */
-const SCALAR = '\u001F';
-const LEXER_MARKERS: ReadonlySet<string> = new Set(['\u0002', '\u0018', SCALAR]);
 
 function redactComment(comment: string, secretValues: ReadonlySet<string>): string {
   const content = /\bcontent:\s/.exec(comment);

@@ -2,7 +2,7 @@ import { sha256Hex } from '@skep/kernel';
 import { STACK_LABEL, type SecretReference } from '@skep/model';
 import { VARIABLE_TARGET_PREFIX, variableNameProblem } from '@skep/model/secret-variables';
 
-import { parseSopsFile, sopsVariableName, type SopsFile } from '../files/sops-file.ts';
+import { parseSopsFile, sopsBudget, sopsVariableName, type SopsFile } from '../files/sops-file.ts';
 import { normalizePath } from '../files/stack-files.ts';
 import { scopedName } from './names.ts';
 import type { PayloadSpec } from './payload-spec.ts';
@@ -15,6 +15,7 @@ const VARIABLES_MAX = 200;
 export class EncryptedFiles {
   readonly #stackName: string;
   readonly #files = new Map<Uint8Array, SopsFile | string | undefined>();
+  readonly #budget = sopsBudget();
   readonly #secrets = new Map<string, PayloadSpec>();
 
   constructor(stackName: string) {
@@ -28,7 +29,7 @@ export class EncryptedFiles {
   /** Like {@link parseSopsFile}. A file is parsed once, so that it is also decrypted once. */
   parse(path: string, bytes: Uint8Array): SopsFile | string | undefined {
     if (!this.#files.has(bytes)) {
-      this.#files.set(bytes, parseSopsFile(normalizePath(path), bytes));
+      this.#files.set(bytes, parseSopsFile(normalizePath(path), bytes, this.#budget));
     }
     return this.#files.get(bytes);
   }

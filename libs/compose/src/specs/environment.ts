@@ -2,6 +2,7 @@ import { expandTemplate, type SecretReference, type TemplateContext } from '@ske
 import { secretVariableOf } from '@skep/model/secret-variables';
 
 import type { DocumentPath, Finding } from '../diagnostics/diagnostics.ts';
+import { limitedAt } from '../diagnostics/limit-finding.ts';
 import { readEnvFile } from '../files/env-files.ts';
 import { UNCHANGED } from '../files/stored-text.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
@@ -97,10 +98,14 @@ export function toEnvironment(
 function readEncrypted(
   { path: name = '', format }: EnvFileReference,
   path: DocumentPath,
-  { files, encrypted, report }: StackContext,
+  { files, encrypted, report, budget }: StackContext,
 ): Iterable<[string, PayloadSpec]> | undefined {
   const bytes = files.read(name);
-  const file = bytes && encrypted.parse(name, bytes);
+  const file = limitedAt({ path }, () => {
+    const parsed = bytes && encrypted.parse(name, bytes);
+    budget.spend(parsed === undefined ? 0 : (bytes?.length ?? 0));
+    return parsed;
+  });
   const variables = typeof file === 'object' ? encrypted.variablesOf(file, format === 'raw') : file;
   if (typeof variables === 'string') {
     report({ severity: 'error', path, message: variables });
@@ -119,6 +124,7 @@ export function valuesOf(
   for (const [name, { text, place }] of entries ?? []) {
     const value = text ?? context.variable(name);
     const at = { path, place };
+    limitedAt(at, () => context.budget.spend(text === null ? (value?.length ?? 0) : 0));
     if (name === '') {
       context.report({ severity: 'error', ...at, message: 'the variable name is missing; write NAME=value' });
     } else if (text === null && value === UNCHANGED) {
@@ -167,6 +173,7 @@ function readFile(
     at: { path },
     severity: 'error',
     report: context.report,
+    budget: context.budget,
     fallback,
     isRaw: format === 'raw',
     valueOf: (variable) => context.variables[variable],

@@ -10,6 +10,7 @@ import { readSetting } from '@skep/model/settings';
 import { VAULT_LABEL } from '@skep/model/vault';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
+import { limitedAt } from '../diagnostics/limit-finding.ts';
 import { pathFrom } from '../files/stack-files.ts';
 import { UNCHANGED } from '../files/stored-text.ts';
 import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
@@ -97,7 +98,10 @@ function declaredPayloads(kind: 'secrets' | 'configs', context: StackContext): P
     }
     const found = findPayloadData(declared, context);
     if (found instanceof Uint8Array) {
-      return withData({ ...base, data: found }, { kind, key, declared }, context);
+      return limitedAt({ path: [kind, key], atKey: true }, () => {
+        context.budget.spend(found.length);
+        return withData({ ...base, data: found }, { kind, key, declared }, context);
+      });
     }
     const isKept = context.kept === undefined ? found.isUnchanged : context.kept.has(name) && found.isMissing;
     if (isKept) {

@@ -2,13 +2,19 @@ import { defined, ok } from '@skep/kernel';
 import type { PortConfig } from '@skep/model';
 
 import type { DocumentPath, Report } from '../diagnostics/diagnostics.ts';
+import { limitedAt } from '../diagnostics/limit-finding.ts';
 import type { ComposeService, LongPort } from '../shape/compose-file.ts';
+import { VALUE_SIZE } from '../text/limits.ts';
 import { parseShortPort, publishingOn } from './short-syntax.ts';
 import { lastOfEach, type StackContext } from './stack-context.ts';
 
 const PORT_MAX = 65_535;
 
-export function toPorts(service: ComposeService, path: DocumentPath, { report }: StackContext): PortConfig[] {
+export function toPorts(
+  service: ComposeService,
+  path: DocumentPath,
+  { report, budget }: StackContext,
+): PortConfig[] {
   const targets = new Map<string, number>();
   const ports = (service.ports ?? []).flatMap((entry, index): PortConfig[] => {
     const at = [...path, 'ports', index];
@@ -21,6 +27,8 @@ export function toPorts(service: ComposeService, path: DocumentPath, { report }:
     if (!parsed.ok) {
       return reject(parsed.error.message);
     }
+    // Each port of a range becomes an object with four fields.
+    limitedAt({ path: at }, () => budget.spend(4 * VALUE_SIZE * parsed.value.length));
     for (const config of parsed.value.filter(({ publishedPort = 0 }) => publishedPort !== 0)) {
       const target = targets.get(listenerOf(config)) ?? config.targetPort;
       if (target !== config.targetPort) {

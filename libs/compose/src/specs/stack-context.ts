@@ -1,3 +1,5 @@
+import type { Budget } from '@skep/kernel/budget';
+
 import type { BuiltImages } from '../builds/built-images.ts';
 import type { Report } from '../diagnostics/diagnostics.ts';
 import type { StackFiles } from '../files/stack-files.ts';
@@ -27,6 +29,8 @@ export interface StackContext {
   /** See StackInput. */
   readonly kept: ReadonlyMap<string, string | undefined> | undefined;
   readonly report: Report;
+  /** What remains of the stack's budget, for the files and values that a service expands. */
+  readonly budget: Budget;
 }
 
 /** Removes duplicates as Compose does: the last item with a key takes the position of the first. */

@@ -2,6 +2,7 @@ import { defined } from '@skep/kernel';
 import type { StackTemplate } from '@skep/model';
 
 import { toDiagnostic, type Diagnostic, type Finding } from '../diagnostics/diagnostics.ts';
+import { LimitFinding } from '../diagnostics/limit-finding.ts';
 import { parseStack } from '../parse-stack.ts';
 import { variablesIn } from '../text/substitute.ts';
 import { childOf, locationAt } from '../tree/tree.ts';
@@ -22,6 +23,9 @@ export function parseTemplate(name: string, text: string): TemplateResult {
     const problem = 'template' in result ? deployProblem(result.template) : undefined;
     return problem === undefined ? result : { problem };
   } catch (error) {
+    if (error instanceof LimitFinding && error.finding.place !== undefined) {
+      return { problem: describe(toDiagnostic(error.finding, error.finding.place)) };
+    }
     if (error instanceof RangeError) {
       return { problem: 'the Compose file is too large or too deeply nested' };
     }

@@ -3,6 +3,7 @@ import type { StackTemplateParameter } from '@skep/model';
 
 import type { Report } from '../diagnostics/diagnostics.ts';
 import { PROJECT_NAME } from '../text/builtin-variables.ts';
+import { stackBudget } from '../text/limits.ts';
 import { referencesIn, substitute, variablesIn, type Variable } from '../text/substitute.ts';
 import { interpolate, type VariableNames } from '../tree/interpolate.ts';
 import { childOf, entriesOf, type Tree } from '../tree/tree.ts';
@@ -17,7 +18,7 @@ function referencesOf(root: Tree): Reference[] {
   const references: Reference[] = [];
   for (const node of nodes) {
     if (node.kind === 'scalar') {
-      references.push(...referencesIn(node.written ?? ''));
+      referencesIn(node.written ?? '').forEach((reference) => references.push(reference));
     } else {
       const children = node.kind === 'list' ? node.items : entriesOf(node).map(([, { value }]) => value);
       children.forEach((child) => nodes.add(child));
@@ -33,7 +34,7 @@ function composeDefault(references: readonly Reference[]): string | undefined {
   const [only, other] = new Set(defaults.map(({ argument = '' }) => argument));
   return only === undefined || other !== undefined || variablesIn(only).length > 0
     ? undefined
-    : substitute(only, { valueOf: () => undefined, onUnset: () => undefined });
+    : substitute(only, { budget: stackBudget(), valueOf: () => undefined, onUnset: () => undefined });
 }
 
 const isGenerated = (kind: DeclaredParameter['kind']): boolean => kind === 'secret' || kind === 'password';
@@ -81,9 +82,10 @@ export function parametersOf(
   declared: readonly DeclaredParameter[],
   report: Report,
 ): StackTemplateParameter[] {
+  const budget = stackBudget();
   const names: VariableNames = { open: new Set(), secret: new Set() };
   const references = documents.flatMap((tree) =>
-    referencesOf(interpolate(tree, { variables: {}, names, report: () => undefined })),
+    referencesOf(interpolate(tree, { variables: {}, names, budget, report: () => undefined })),
   );
   const used = new Set([...references.map(({ name }) => name), ...names.open, ...names.secret]);
   used.delete(PROJECT_NAME);

@@ -1,6 +1,13 @@
+import { LimitError, type Budget } from '@skep/kernel/budget';
+
+import { VALUE_SIZE, variablesBudget } from './limits.ts';
 import { substitute, variablesIn } from './substitute.ts';
 
 export interface EnvFileOptions {
+  /** The name of the file, for errors. */
+  readonly file: string;
+  /** Shared by the files that count together. Default: {@link variablesBudget}. */
+  readonly budget?: Budget;
   /** Looks up the variables that values refer to. */
   readonly valueOf: (name: string) => string | undefined;
   /** Used for a variable that neither `valueOf` nor an earlier line sets. */
@@ -27,6 +34,7 @@ interface UnsetVariable {
 }
 
 const UNSET_MAX = 200;
+const PROBLEMS_MAX = 100;
 
 export const UNSET_SUMMARY =
   'unset variables were removed from values (put a value in single quotes to keep its $)';
@@ -40,43 +48,72 @@ export const describeUnset = (file: string, unset: readonly UnsetVariable[]): st
 /**
  * Parses an env file as Compose does. Quoted values may span lines, and double quotes support escapes such as
  * `\n`. Variables are interpolated except in single quotes: from `valueOf` first, then from earlier lines.
+ * @throws LimitError with the file and line.
  */
-export function parseEnvFile(text: string, { valueOf, fallback, isRaw = false }: EnvFileOptions): EnvFile {
+export function parseEnvFile(text: string, options: EnvFileOptions): EnvFile {
+  const { file, valueOf, fallback, isRaw = false, budget = variablesBudget() } = options;
   const values = new Map<string, string>();
   const problems: { line: number; message: string }[] = [];
   const variables = new Set<string>();
   const unset: UnsetVariable[] = [];
-  const expand = (value: string, { name: key = '', start }: Statement): string => {
+  const resolve = (key: string, { value, isLiteral }: Statement, line: number): string | undefined => {
+    if (value === undefined) {
+      variables.add(key);
+      const inherited = valueOf(key);
+      budget.spend(inherited?.length ?? 0);
+      return inherited;
+    }
+    if (isLiteral) {
+      return value;
+    }
     variablesIn(value).forEach((name) => variables.add(name));
     return substitute(value, {
+      budget,
       valueOf: (name) => valueOf(name) ?? values.get(name) ?? fallback?.(name),
       onUnset: (variable) => {
         if (unset.length < UNSET_MAX) {
-          unset.push({ variable, key, line: lineAt(text, start) });
+          unset.push({ variable, key, line });
         }
       },
     });
   };
-  let position = text.startsWith('\uFEFF') ? 1 : 0;
-  while (position < text.length) {
-    const statement = isRaw ? rawAt(text, position) : statementAt(text, position);
-    position = statement.end;
-    if (statement.problem !== undefined) {
-      problems.push({ line: lineAt(text, statement.start), message: statement.problem });
+  forEachStatement(text, { file, budget, isRaw }, (statement, line) => {
+    const { name, problem } = statement;
+    if (problem !== undefined && problems.length < PROBLEMS_MAX) {
+      problems.push({ line, message: problem });
     }
-    const { name, value } = statement;
-    if (name !== undefined) {
-      const found =
-        value === undefined ? valueOf(name) : statement.isLiteral ? value : expand(value, statement);
-      if (value === undefined) {
-        variables.add(name);
-      }
-      if (found !== undefined) {
-        values.set(name, found);
-      }
+    const found = name === undefined ? undefined : resolve(name, statement, line);
+    if (name !== undefined && found !== undefined) {
+      values.set(name, found);
     }
-  }
+  });
   return { values, problems, variables: [...variables], unset };
+}
+
+/** Visits each statement, after it has paid for its text. Adds the file and line to a {@link LimitError}. */
+function forEachStatement(
+  text: string,
+  { file, budget, isRaw }: { readonly file: string; readonly budget: Budget; readonly isRaw: boolean },
+  visit: (statement: Statement, line: number) => void,
+): void {
+  let line = 1;
+  let feed = endOfLine(text, 0);
+  try {
+    for (let position = text.startsWith('\uFEFF') ? 1 : 0; position < text.length;) {
+      for (; feed < position; feed = endOfLine(text, feed + 1)) {
+        line += 1;
+      }
+      const statement = isRaw ? rawAt(text, position) : statementAt(text, position, feed);
+      const isBlank = statement.name === undefined && statement.problem === undefined;
+      budget.spend(statement.end - position + (isBlank ? 0 : VALUE_SIZE));
+      visit(statement, line);
+      position = statement.end;
+    }
+  } catch (error: unknown) {
+    throw error instanceof LimitError
+      ? new LimitError(`${file}, line ${String(line)}: ${error.message}`)
+      : error;
+  }
 }
 
 /** A statement of an env file. */
@@ -89,37 +126,39 @@ export interface EnvEntry {
   readonly problem?: 'syntax' | 'quote' | 'unset';
 }
 
-/** Lists the statements of an env file for an editor. Unlike {@link parseEnvFile}, it never drops a line or a part of a value. */
+/**
+ * Lists the statements of an env file for an editor. Unlike {@link parseEnvFile}, it never drops a line or a part of a value.
+ * @throws LimitError with the line.
+ */
 export function listEnvFile(source: string): EnvEntry[] {
-  const text = source.replace(/^\uFEFF/, '').replaceAll(/\r\n?/g, '\n');
+  const text = source.replaceAll(/\r\n?/g, '\n');
   const entries: EnvEntry[] = [];
   const values = new Map<string, string>();
-  let line = 1;
-  for (let position = 0; position < text.length;) {
-    const statement = statementAt(text, position);
+  const budget = variablesBudget();
+  forEachStatement(text, { file: '.env', budget, isRaw: false }, (statement, line) => {
     const { name, value, start, end, problem } = statement;
     if (name !== undefined && value !== undefined) {
-      const entry = { line, name, ...expandEntry({ ...statement, value }, values) };
+      const entry = { line, name, ...expandEntry({ ...statement, value }, values, budget) };
       values.set(name, entry.value);
       entries.push(entry);
     } else if (name !== undefined || problem !== undefined) {
       entries.push({ line, name: text.slice(start, end).trim(), value: '', problem: 'syntax' });
     }
-    line += text.slice(position, end).split('\n').length - 1;
-    position = end;
-  }
+  });
   return entries;
 }
 
 function expandEntry(
   { value, isLiteral, problem }: Statement & { readonly value: string },
   values: ReadonlyMap<string, string>,
+  budget: Budget,
 ): Pick<EnvEntry, 'value' | 'problem'> {
   if (isLiteral) {
     return problem === undefined ? { value } : { value, problem: 'quote' };
   }
   const unset: string[] = [];
   const expanded = substitute(value, {
+    budget,
     valueOf: (name) => values.get(name),
     onUnset: (name) => unset.push(name),
   });
@@ -137,11 +176,14 @@ interface Statement {
 }
 
 const NAME = /(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:([=:])[ \t]*|(?=\r?\n|#|$))/uy;
-const QUOTED = { '"': /"((?:[^"\\]|\\[\s\S])*)"/y, "'": /'((?:[^'\\]|\\[\s\S])*)'/y } as const;
+const QUOTED = {
+  '"': /"([^"\\]*(?:\\[\s\S][^"\\]*)*)"/y,
+  "'": /'([^'\\]*(?:\\[\s\S][^'\\]*)*)'/y,
+} as const;
 
-function statementAt(text: string, from: number): Statement {
+/** `lineEnd` is the end of the line that contains `from`. */
+function statementAt(text: string, from: number, lineEnd: number): Statement {
   const start = from + (/^\s*/.exec(text.slice(from, from + 4096))?.[0].length ?? 0);
-  const lineEnd = endOfLine(text, start);
   if (start !== from || text[start] === '#') {
     return { isLiteral: true, start, end: start === from ? lineEnd : start };
   }
@@ -205,8 +247,6 @@ function endOfLine(text: string, from: number): number {
   const feed = text.indexOf('\n', from);
   return feed === -1 ? text.length : feed;
 }
-
-const lineAt = (text: string, offset: number): number => text.slice(0, offset).split('\n').length;
 
 /** Removes an inline comment, which starts at a `#` after whitespace. */
 export function withoutComment(value: string): string {

@@ -1,21 +1,27 @@
+import { LimitError, type Budget } from '@skep/kernel/budget';
+
 /** The variable lookup and error callbacks for {@link substitute}. */
 export interface SubstitutionOptions {
   readonly valueOf: (name: string) => string | undefined;
   readonly onUnset: (name: string) => void;
+  /** Pays for each inserted value. */
+  readonly budget: Budget;
   /** The message never quotes the text, which may be a secret. If absent, a malformed `${` stays as written. */
   readonly onProblem?: (message: string) => void;
 }
 
-const RESULT_LENGTH_MAX = 4 * 1024 * 1024;
 const DEPTH_MAX = 8;
 const NAME = /[A-Za-z_][A-Za-z0-9_]*/y;
+const BRACED_HEAD = /([A-Za-z_][A-Za-z0-9_]*)(?:(:?[-?+])|(?=\}))/y;
 
 /**
  * Substitutes `$NAME` and `${NAME...}` as in the Compose specification: `${N}`, `${N:-default}`, `${N-default}`,
  * `${N:?error}`, `${N?error}`, `${N:+other}`, `${N+other}`, and `$$` for a dollar sign. The argument of an operator may
  * contain further variables.
+ * @throws LimitError
  */
 export function substitute(text: string, options: SubstitutionOptions, depth = 0): string {
+  const lastBrace = text.lastIndexOf('}');
   let out = '';
   let position = 0;
   while (position < text.length) {
@@ -24,7 +30,7 @@ export function substitute(text: string, options: SubstitutionOptions, depth = 0
       return out + text.slice(position);
     }
     out += text.slice(position, dollar);
-    const found = variableAt(text, dollar);
+    const found = variableAt(text, dollar, lastBrace);
     if (typeof found === 'string') {
       if (options.onProblem !== undefined) {
         options.onProblem(found);
@@ -35,10 +41,6 @@ export function substitute(text: string, options: SubstitutionOptions, depth = 0
     } else {
       out += found.name === '' ? '$' : valueOf(found, options, depth);
       position = found.end;
-    }
-    if (out.length > RESULT_LENGTH_MAX) {
-      options.onProblem?.('the value is larger than 4 MiB after interpolation');
-      return '';
     }
   }
   return out;
@@ -56,9 +58,10 @@ export function variablesIn(text: string): string[] {
 /** Returns the variables of a text with their operators, without those in the argument of an operator. */
 export function referencesIn(text: string): Variable[] {
   const references: Variable[] = [];
+  const lastBrace = text.lastIndexOf('}');
   let dollar = text.indexOf('$');
   while (dollar !== -1) {
-    const found = variableAt(text, dollar);
+    const found = variableAt(text, dollar, lastBrace);
     if (typeof found === 'string') {
       break;
     }
@@ -77,8 +80,8 @@ export interface Variable {
   readonly end: number;
 }
 
-/** Parses the variable at a dollar sign, or returns an error message. */
-function variableAt(text: string, dollar: number): Variable | string {
+/** Parses the variable at a dollar sign, or returns an error message. An error takes no scan of the text. */
+function variableAt(text: string, dollar: number, lastBrace: number): Variable | string {
   const next = text[dollar + 1];
   if (next === '$') {
     return { name: '', end: dollar + 2 };
@@ -88,21 +91,24 @@ function variableAt(text: string, dollar: number): Variable | string {
     const name = NAME.exec(text)?.[0];
     return name === undefined ? { name: '', end: dollar + 1 } : { name, end: dollar + 1 + name.length };
   }
-  const end = closingBrace(text, dollar + 2);
-  if (end === -1) {
+  if (lastBrace < dollar) {
     return '${ has no closing }';
   }
-  const body = /^([A-Za-z_][A-Za-z0-9_]*)(?:(:?[-?+])([\s\S]*))?$/.exec(text.slice(dollar + 2, end));
-  return body === null
-    ? 'invalid variable in ${...}; write ${NAME}, ${NAME:-default} or ${NAME:?message}'
-    : { name: body[1] ?? '', operator: body[2], argument: body[3], end: end + 1 };
+  BRACED_HEAD.lastIndex = dollar + 2;
+  const [head, name = '', operator] = BRACED_HEAD.exec(text) ?? [];
+  if (head === undefined) {
+    return 'invalid variable in ${...}; write ${NAME}, ${NAME:-default} or ${NAME:?message}';
+  }
+  const start = dollar + 2 + head.length;
+  const end = closingBrace(text, start, lastBrace);
+  return { name, operator, argument: operator && text.slice(start, end), end: end + 1 };
 }
 
 /** Braces in a default value nest. If they are unbalanced, the last closing brace ends the variable. */
-function closingBrace(text: string, from: number): number {
+function closingBrace(text: string, from: number, lastBrace: number): number {
   let depth = 1;
   let last = -1;
-  for (let i = from; i < text.length && depth > 0; i += 1) {
+  for (let i = from; i <= lastBrace && depth > 0; i += 1) {
     if (text[i] === '{') {
       depth += 1;
     } else if (text[i] === '}') {
@@ -121,6 +127,7 @@ function valueOf(variable: Variable, options: SubstitutionOptions, depth: number
   if (value === undefined) {
     options.onUnset(variable.name);
   }
+  options.budget.spend(value?.length ?? 0);
   return value ?? '';
 }
 
@@ -130,17 +137,17 @@ function withOperator(
   { filling: options, depth }: { readonly filling: SubstitutionOptions; readonly depth: number },
 ): string {
   if (depth >= DEPTH_MAX) {
-    options.onProblem?.(`variables are nested more than ${String(DEPTH_MAX)} levels deep`);
-    return '';
+    throw new LimitError(`variables are nested more than ${String(DEPTH_MAX)} levels deep`);
   }
   const current = value ?? '';
   const isMissing = operator.startsWith(':') ? current === '' : value === undefined;
   const inner = (): string => substitute(argument, options, depth + 1);
-  if (operator.endsWith('-')) {
-    return isMissing ? inner() : current;
-  }
   if (operator.endsWith('+')) {
     return isMissing ? '' : inner();
+  }
+  options.budget.spend(current.length);
+  if (operator.endsWith('-')) {
+    return isMissing ? inner() : current;
   }
   if (isMissing && options.onProblem === undefined) {
     options.onUnset(name);

@@ -1,6 +1,10 @@
+import type { Budget } from '@skep/kernel/budget';
+
 import type { DocumentPath, Finding, Report } from '../diagnostics/diagnostics.ts';
+import { limitedAt } from '../diagnostics/limit-finding.ts';
+import { VALUE_SIZE } from '../text/limits.ts';
 import { substitute, variablesIn } from '../text/substitute.ts';
-import { childOf, entriesOf, isExtension, isNull, type ScalarTree, type Tree } from './tree.ts';
+import { childOf, entriesOf, isExtension, isNull, sizeOf, type ScalarTree, type Tree } from './tree.ts';
 
 export interface VariableNames {
   /** Used in values that are visible to every reader of the services. */
@@ -15,6 +19,8 @@ export interface Interpolation {
   readonly variables: Variables;
   readonly names: VariableNames;
   readonly report: Report;
+  /** Pays for the whole document, with its aliases and variables expanded. */
+  readonly budget: Budget;
   /** See StackInput. */
   readonly isBuilding?: boolean;
 }
@@ -22,10 +28,11 @@ export interface Interpolation {
 /**
  * Interpolates the variables in all string values of a document. Keys and `x-` extensions are unchanged. `build` is
  * interpolated only for a client that builds. Its variables may hold passwords, so they are never recorded.
+ * @throws LimitFinding
  */
 export function interpolate(
   root: Tree,
-  { variables, names, report, isBuilding = false }: Interpolation,
+  { variables, names, report, budget, isBuilding = false }: Interpolation,
 ): Tree {
   collectNamed(root, names);
   // Aliased nodes are memoized per kind, because one node can be both secret content and an ordinary value.
@@ -40,25 +47,31 @@ export function interpolate(
     const at = { path, place: tree.place };
     const text = substitute(tree.text, {
       valueOf,
+      budget,
       onUnset: (name) => report({ ...at, ...unsetWarning(name, kindOf(path) === 'build') }),
       onProblem: (message) => report({ severity: 'error', ...at, message }),
     });
     return { ...tree, text, value: text, written: tree.text };
   };
+  const paid = (tree: Tree): Tree => {
+    budget.spend(sizeOf(tree));
+    return tree;
+  };
   const visit = (tree: Tree, path: DocumentPath): Tree => {
     const kind = kindOf(path);
     if (kind === 'build' && !isBuilding) {
-      return tree;
+      return paid(tree);
     }
     const cached = cache[kind].get(tree);
     if (cached !== undefined) {
-      return cached;
+      return paid(cached);
     }
     const result = visitNew(tree, path, kind);
     cache[kind].set(tree, result);
     return result;
   };
   const visitNew = (tree: Tree, path: DocumentPath, kind: keyof typeof cache): Tree => {
+    budget.spend(tree.kind === 'scalar' ? sizeOf(tree) : VALUE_SIZE);
     if (tree.kind === 'scalar') {
       const used = typeof tree.value === 'string' ? variablesIn(tree.text) : [];
       if (kind !== 'build') {
@@ -70,12 +83,17 @@ export function interpolate(
       return { ...tree, items: tree.items.map((item, index) => visit(item, [...path, index])) };
     }
     const entries = [...tree.entries].map(([key, entry]) => {
-      const value = isExtension(path, key) ? entry.value : visit(entry.value, [...path, key]);
+      // An alias has the location of its anchor, so only the key shows where it is used.
+      const at = { path: [...path, key], place: entry.keyPlace };
+      const value = limitedAt(at, () => {
+        budget.spend(key.length);
+        return isExtension(path, key) ? paid(entry.value) : visit(entry.value, at.path);
+      });
       return [key, { ...entry, value }] as const;
     });
     return { ...tree, entries: new Map(entries) };
   };
-  return visit(root, []);
+  return limitedAt({ path: [], place: root.place }, () => visit(root, []));
 }
 
 /** Managers do not read `build`, so its variables form a separate group. */

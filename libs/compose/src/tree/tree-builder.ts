@@ -1,16 +1,21 @@
 import { isAlias, isMap, isPair, isScalar, isSeq, type Scalar, type YAMLMap } from 'yaml';
 
 import type { SourceLocation } from '../diagnostics/diagnostics.ts';
+import { LimitFinding } from '../diagnostics/limit-finding.ts';
 import type { Entry, MergeMark, ScalarTree, Tree } from './tree.ts';
-import { isMergeKey, rangeOfNode } from './yaml-nodes.ts';
+import { DEPTH_MAX, TOO_DEEP, isMergeKey, rangeOfNode } from './yaml-nodes.ts';
 
-/** Maximum total of nodes that aliases expand to, as a guard against alias bombs. */
+/** Maximum total of nodes that the aliases of a file expand to, as a guard against alias bombs. */
 const EXPANDED_NODES_MAX = 500_000;
 
 interface Built {
   readonly tree: Tree;
   readonly nodeCount: number;
+  /** The levels of collections, including those that aliases add. */
+  readonly depth: number;
 }
+
+type Extent = Omit<Built, 'tree'>;
 
 /** A problem in a document that is syntactically valid YAML. */
 export interface TreeProblem {
@@ -19,7 +24,7 @@ export interface TreeProblem {
   readonly place: SourceLocation;
 }
 
-/** Builds a {@link Tree} from one YAML document, resolving aliases and merge keys (`<<`). */
+/** Builds a {@link Tree} from each YAML document of a file, resolving aliases and merge keys (`<<`). */
 export class TreeBuilder {
   readonly problems: TreeProblem[] = [];
   readonly #text: SourceLocation['text'];
@@ -30,8 +35,9 @@ export class TreeBuilder {
     this.#text = text;
   }
 
-  /** @throws RangeError if the aliases expand to too many nodes. */
+  /** @throws LimitFinding if the aliases expand too far. */
   build(node: unknown): Tree {
+    this.#anchors.clear();
     return this.#build(node).tree;
   }
 
@@ -47,11 +53,15 @@ export class TreeBuilder {
       }
       this.#expandedNodes += built?.nodeCount ?? 0;
       if (this.#expandedNodes > EXPANDED_NODES_MAX) {
-        throw new RangeError('YAML aliases expand to too many nodes');
+        const message = 'the YAML aliases expand to more than 500,000 values; repeat fewer large values';
+        throw new LimitFinding(message, { path: [], place: this.#locate(node) });
       }
       return built ?? leaf(this.#scalar(undefined, node));
     }
     const built = this.#buildNode(node);
+    if (built.depth > DEPTH_MAX) {
+      throw new LimitFinding(TOO_DEEP, { path: [], place: built.tree.place });
+    }
     const anchor = isScalar(node) || isMap(node) || isSeq(node) ? node.anchor : undefined;
     if (anchor !== undefined) {
       this.#anchors.set(anchor, built);
@@ -63,29 +73,33 @@ export class TreeBuilder {
     const mark = this.#markOf(node);
     const common = { place: this.#locate(node), ...(mark === undefined ? {} : { mark }) };
     if (isMap(node)) {
-      const { entries, nodeCount } = this.#entries(node);
-      return { tree: { kind: 'map', entries, ...common }, nodeCount };
+      const { entries, ...extent } = this.#entries(node);
+      return { tree: { kind: 'map', entries, ...common }, ...extent };
     }
     if (isSeq(node)) {
       const items = node.items.map((item) => this.#build(isPair(item) ? item.value : item));
       return {
         tree: { kind: 'list', items: items.map(({ tree }) => tree), ...common },
-        nodeCount: sizeOf(items),
+        ...extentOf(items),
       };
     }
     return leaf({ ...this.#scalar(isScalar(node) ? node : undefined, node), ...common });
   }
 
-  #entries(map: YAMLMap): { entries: Map<string, Entry>; nodeCount: number } {
+  #entries(map: YAMLMap): Extent & { entries: Map<string, Entry> } {
     const entries = new Map<string, Entry>();
     const merged: Built[] = [];
     const built: Built[] = [];
+    let depth = 0;
     for (const pair of map.items) {
       const value = this.#build(pair.value);
       built.push(value);
       if (isMergeKey(pair.key)) {
         merged.push(value);
+        // The merged entries move up to this mapping.
+        depth = Math.max(depth, value.depth - (value.tree.kind === 'list' ? 2 : 1));
       } else {
+        depth = Math.max(depth, value.depth);
         const key = isScalar(pair.key) ? textOf(pair.key) : undefined;
         if (key === undefined) {
           this.#report('error', 'a key must be a string', this.#locate(pair.key));
@@ -105,7 +119,7 @@ export class TreeBuilder {
         }
       }
     }
-    return { entries, nodeCount: sizeOf(built) };
+    return { entries, nodeCount: extentOf(built).nodeCount, depth: depth + 1 };
   }
 
   #scalar(scalar: Scalar | undefined, node: unknown): ScalarTree {
@@ -150,6 +164,9 @@ function textOf({ value, source }: Scalar): string {
   return value === null || value === undefined ? '' : (source ?? JSON.stringify(value));
 }
 
-const leaf = (tree: ScalarTree): Built => ({ tree, nodeCount: 1 });
+const leaf = (tree: ScalarTree): Built => ({ tree, nodeCount: 1, depth: 0 });
 
-const sizeOf = (built: readonly Built[]): number => built.reduce((sum, { nodeCount }) => sum + nodeCount, 1);
+const extentOf = (children: readonly Built[]): Extent => ({
+  nodeCount: children.reduce((sum, { nodeCount }) => sum + nodeCount, 1),
+  depth: 1 + children.reduce((max, { depth }) => Math.max(max, depth), 0),
+});

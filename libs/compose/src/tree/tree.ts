@@ -1,4 +1,5 @@
 import type { DocumentPath, SourceLocation } from '../diagnostics/diagnostics.ts';
+import { VALUE_SIZE } from '../text/limits.ts';
 import { settingNodeAt } from './setting-nodes.ts';
 
 /**
@@ -83,6 +84,22 @@ export function treeAt(root: Tree | undefined, path: DocumentPath): Tree | undef
 /** Returns the entries of a mapping; empty for any other node. */
 export function entriesOf(tree: Tree | undefined): readonly (readonly [string, Entry])[] {
   return tree?.kind === 'map' ? [...tree.entries] : [];
+}
+
+const sizes = new WeakMap<Tree, number>();
+
+/** Returns what a tree costs of a budget. An aliased node counts each time that it occurs. */
+export function sizeOf(tree: Tree): number {
+  if (tree.kind === 'scalar') {
+    return VALUE_SIZE + tree.text.length;
+  }
+  const size =
+    sizes.get(tree) ??
+    (tree.kind === 'list'
+      ? tree.items.reduce((sum, item) => sum + sizeOf(item), VALUE_SIZE)
+      : entriesOf(tree).reduce((sum, [key, { value }]) => sum + key.length + sizeOf(value), VALUE_SIZE));
+  sizes.set(tree, size);
+  return size;
 }
 
 /** Serializes a tree without its locations, for comparison. */

@@ -1,7 +1,8 @@
 import { isAlias, isCollection, isMap, isPair, isScalar, isSeq, type Document, type YAMLMap } from 'yaml';
 
 /** Maximum nesting depth. Real files have about ten levels. */
-const DEPTH_MAX = 64;
+export const DEPTH_MAX = 64;
+export const TOO_DEEP = `the file is nested more than ${String(DEPTH_MAX)} levels deep`;
 
 /** A YAML error with its source range. */
 export interface NodeProblem {
@@ -22,8 +23,7 @@ export function nodeProblems(document: Document): NodeProblem[] {
       continue;
     }
     if (depth > DEPTH_MAX) {
-      const message = `the file is nested more than ${String(DEPTH_MAX)} levels deep`;
-      return [{ message, range: rangeOfNode(node) ?? [0, 0] }];
+      return [{ message: TOO_DEEP, range: rangeOfNode(node) ?? [0, 0] }];
     }
     if (isMap(node)) {
       problems.push(...duplicateKeys(node));
@@ -75,7 +75,7 @@ export function aliasTargets(document: Document): ReadonlyMap<unknown, unknown> 
         anchors.set(node.anchor, node);
       }
       if (isCollection(node)) {
-        stack.push(...node.items.toReversed());
+        node.items.toReversed().forEach((item) => stack.push(item));
       }
     }
   }

@@ -1,5 +1,6 @@
 import { LineCounter, parseAllDocuments, type Document, type ScalarTag } from 'yaml';
 
+import type { Budget } from '@skep/kernel/budget';
 import { adviceFor, normalizeSpaces } from '@skep/kernel/pasted-yaml';
 
 import {
@@ -8,9 +9,14 @@ import {
   type SourceLocation,
   type Report,
 } from '../diagnostics/diagnostics.ts';
+import { LimitFinding } from '../diagnostics/limit-finding.ts';
 import { TreeBuilder } from './tree-builder.ts';
 import type { Tree } from './tree.ts';
-import { nodeProblems, type NodeProblem } from './yaml-nodes.ts';
+import { TOO_DEEP, nodeProblems, type NodeProblem } from './yaml-nodes.ts';
+import { TOKENS_MAX, spendOnTokens, tokenBudget } from './yaml-tokens.ts';
+
+/** Merging a document takes time in proportion to all earlier ones. */
+const DOCUMENTS_MAX = 100;
 
 /** Compose files write file modes with a leading zero (`0440`), which is YAML 1.1 octal. */
 const legacyOctal: ScalarTag = {
@@ -28,11 +34,21 @@ export class YamlText {
   readonly documents: readonly Document[];
   readonly #lines = new LineCounter();
 
-  constructor(source: string, file?: string) {
+  /** @param tokens the budget that the file shares with others @throws LimitFinding */
+  constructor(source: string, file?: string, tokens?: Budget) {
     const text = normalizeSpaces(source);
     this.text = text;
     if (file !== undefined) {
       this.file = file;
+    }
+    const mayExceed = tokens !== undefined || text.length > TOKENS_MAX;
+    const exceeded = mayExceed ? spendOnTokens(text, tokens ?? tokenBudget()) : undefined;
+    if (exceeded !== undefined) {
+      const location = {
+        ...(file !== undefined && { file }),
+        position: () => ({ line: exceeded.line, column: 1 }),
+      };
+      throw new LimitFinding(exceeded.message, { path: [], place: { text: location, range: [0, 0] } });
     }
     const parsed = parseAllDocuments(text, {
       lineCounter: this.#lines,
@@ -56,19 +72,26 @@ export class YamlText {
     const errors = this.documents.flatMap((document) => document.errors.slice(0, 1));
     const problems: readonly NodeProblem[] =
       errors.length > 0
-        ? errors.map(({ message, pos }) => ({ message: adviceFor(this.text, pos[0], message), range: pos }))
+        ? errors.map(({ code, message, pos }) => ({
+            message: code === 'RESOURCE_EXHAUSTION' ? TOO_DEEP : adviceFor(this.text, pos[0], message),
+            range: pos,
+          }))
         : this.documents.flatMap((document) => nodeProblems(document));
     return problems
       .slice(0, DIAGNOSTICS_MAX)
       .map(({ message, range }) => ({ severity: 'error', path: [], message, place: { text: this, range } }));
   }
 
-  /** Returns a tree per document. Requires that there are no syntax errors. @throws RangeError if one is too large. */
+  /** Returns a tree per document. Requires that there are no syntax errors. @throws LimitFinding */
   trees(report: Report): Tree[] {
-    return this.documents.map((document) => {
-      const builder = new TreeBuilder(this);
+    const builder = new TreeBuilder(this);
+    return this.documents.map((document, index) => {
       const tree = builder.build(document.contents);
-      builder.problems.forEach((problem) => report({ ...problem, path: [] }));
+      if (index === DOCUMENTS_MAX) {
+        const message = `there are more than ${String(DOCUMENTS_MAX)} Compose files or YAML documents; merge some of them`;
+        throw new LimitFinding(message, { path: [], place: tree.place });
+      }
+      builder.problems.splice(0).forEach((problem) => report({ ...problem, path: [] }));
       return tree;
     });
   }

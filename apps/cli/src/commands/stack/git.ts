@@ -101,7 +101,10 @@ export function parseGitSource(
 export function explicitVariables(options: FileOptions): Record<string, string> {
   const variables: Record<string, string> = {};
   for (const file of options.envFile ?? []) {
-    const { values, unset } = parseEnvFile(readText(file), { valueOf: (key) => ownValue(process.env, key) });
+    const { values, unset } = parseEnvFile(readText(file), {
+      file,
+      valueOf: (key) => ownValue(process.env, key),
+    });
     if (unset.length > 0) {
       note(`warning: ${describeUnset(file, unset)}`);
     }

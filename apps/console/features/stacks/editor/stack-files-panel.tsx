@@ -79,11 +79,11 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
             <span className="min-w-0 break-words">{message}</span>
           </li>
         ))}
-        {rejected.map(({ name, why }) => (
+        {rejected.map(({ name, why, detail = '' }) => (
           <li key={name} className="flex gap-2">
             <StateGlyph glyph="failed" family="bad" className="mt-1" />
             <span className="min-w-0 break-words">
-              <code>{name}</code> {t(`rejected.${why}`)}
+              <code>{name}</code> {t(`rejected.${why}`, { detail })}
             </span>
           </li>
         ))}

@@ -2,6 +2,8 @@
 
 import { useEffect, useMemo, useRef, useState } from 'react';
 
+import { LimitError } from '@skep/kernel/budget';
+
 import { toBase64 } from '../../../edit/files/base64.ts';
 import {
   FILE_BYTES_MAX,
@@ -42,7 +44,9 @@ export interface StackFiles {
 
 export interface RejectedFile {
   readonly name: string;
-  readonly why: 'tooLarge' | 'noText' | 'unreadable';
+  readonly why: 'tooLarge' | 'noText' | 'unreadable' | 'overLimit';
+  /** The exceeded limit, with its line. */
+  readonly detail?: string;
 }
 
 async function read(file: File): Promise<LocalFile | RejectedFile> {
@@ -61,21 +65,32 @@ async function read(file: File): Promise<LocalFile | RejectedFile> {
 const isRejected = (file: LocalFile | RejectedFile): file is RejectedFile => 'why' in file;
 const isFile = (file: LocalFile | RejectedFile): file is LocalFile => !isRejected(file);
 
-async function readEnvFiles(files: readonly LocalFile[]): Promise<{ values: Values; warnings: string[] }> {
+async function readEnvFiles(
+  files: readonly LocalFile[],
+): Promise<{ values: Values; warnings: string[]; overLimit: RejectedFile[] }> {
+  const result = { values: {}, warnings: [] as string[], overLimit: [] as RejectedFile[] };
   if (files.length === 0) {
-    return { values: {}, warnings: [] };
+    return result;
   }
   const { describeUnset, parseEnvFile } = await import('@skep/compose/env-file');
-  const parsed = files.map((file) => ({
-    path: file.path,
-    ...parseEnvFile(textOf(file) ?? '', { valueOf: () => undefined }),
-  }));
-  return {
-    values: Object.fromEntries(parsed.flatMap(({ values }) => [...values])),
-    warnings: parsed
-      .filter(({ unset }) => unset.length > 0)
-      .map(({ path, unset }) => describeUnset(path, unset)),
-  };
+  for (const file of files) {
+    try {
+      const { values, unset } = parseEnvFile(textOf(file) ?? '', {
+        file: file.path,
+        valueOf: () => undefined,
+      });
+      result.values = { ...result.values, ...Object.fromEntries(values) };
+      if (unset.length > 0) {
+        result.warnings.push(describeUnset(file.path, unset));
+      }
+    } catch (error: unknown) {
+      if (!(error instanceof LimitError)) {
+        throw error;
+      }
+      result.overLimit.push({ name: file.path, why: 'overLimit', detail: error.message });
+    }
+  }
+  return result;
 }
 
 const NO_ATTACHMENTS: Attachments = { environment: {}, given: new Map(), chosen: new Map() };
@@ -113,11 +128,12 @@ export function useStackFiles(
     const results = await Promise.all(files.map(read));
     const { layers, environments, others } = classifyFiles(results.filter(isFile), text);
     const garbled = [...layers, ...environments].filter((file) => textOf(file) === undefined);
+    const { values, warnings: found, overLimit } = await readEnvFiles(environments);
     setRejected([
+      ...overLimit,
       ...results.filter(isRejected),
       ...garbled.map(({ path }) => ({ name: path, why: 'noText' }) as const),
     ]);
-    const { values, warnings: found } = await readEnvFiles(environments);
     setWarnings((old) => (environments.length === 0 ? old : found));
     const added = new Map([...others, ...environments].map((file) => [file.path, file]));
     const readable = layers.filter((file) => !garbled.includes(file));

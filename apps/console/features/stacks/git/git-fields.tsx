@@ -8,7 +8,7 @@ import { Checkbox, TextAreaField, TextField } from '../../../ui/controls/field.t
 import { SelectField } from '../../../ui/controls/select-field.tsx';
 import { bindForm, type FormState } from '../../../ui/controls/use-form.ts';
 import { useDuration } from '../../../ui/format/quantity.tsx';
-import { POLL_INTERVALS_MS, hasInvalidTimeout, type GitForm } from './git-form.ts';
+import { POLL_INTERVALS_MS, hasInvalidTimeout, variablesProblem, type GitForm } from './git-form.ts';
 
 interface GitFieldsProps {
   readonly form: GitForm;
@@ -46,6 +46,7 @@ export function GitFields({ form, onChange, storedVariables }: GitFieldsProps) {
         rows={2}
         example="TAG=1.4"
         {...field('variables')}
+        error={variablesProblem(form.variables)}
       />
       <div className="flex flex-wrap gap-x-6 gap-y-2 wrap-anywhere empty:hidden">
         {storedVariables.map((name) => (

@@ -1,5 +1,6 @@
 import { parseEnvFile } from '@skep/compose/env-file';
 import type { BodyOf, StackGitView } from '@skep/contract';
+import { LimitError } from '@skep/kernel/budget';
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 
 import { durationIn, durationText } from '../../../ui/format/duration-field.ts';
@@ -74,8 +75,27 @@ const linesOf = (text: string): string[] =>
     .map((line) => line.trim())
     .filter((line) => line !== '');
 
+function readVariables(text: string): Record<string, string> | LimitError {
+  try {
+    return Object.fromEntries(parseEnvFile(text, { file: 'variables', valueOf: () => undefined }).values);
+  } catch (error: unknown) {
+    if (error instanceof LimitError) {
+      return error;
+    }
+    throw error;
+  }
+}
+
+/** Returns the limit that the variables exceed, with its line. The form cannot be submitted then. */
+export function variablesProblem(text: string): string | undefined {
+  const values = readVariables(text);
+  return values instanceof LimitError ? values.message : undefined;
+}
+
+/** Empty if there is a {@link variablesProblem}. */
 export function valuesOf(text: string): Record<string, string> {
-  return Object.fromEntries(parseEnvFile(text, { valueOf: () => undefined }).values);
+  const values = readVariables(text);
+  return values instanceof LimitError ? {} : values;
 }
 
 type Build = NonNullable<StackGitView['build']>;

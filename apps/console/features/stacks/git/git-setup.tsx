@@ -25,6 +25,7 @@ import { GitFields } from './git-fields.tsx';
 import {
   gitFormOf,
   hasInvalidTimeout,
+  variablesProblem,
   redactGitDraft,
   toDeployBody,
   toPatch,
@@ -58,6 +59,7 @@ function useGitPlan(name: string, form: GitForm, base: StackGitView | undefined)
   const invalid =
     (name === '' ? t('nameMissing') : undefined) ??
     (form.address.trim() === '' ? t('addressMissing') : undefined) ??
+    variablesProblem(form.variables) ??
     (hasInvalidTimeout(form) ? t('invalidTimeout') : undefined);
   const unplanned =
     planned === undefined ? t('planFirst') : planned.blockers.length > 0 ? t('planFailed') : undefined;

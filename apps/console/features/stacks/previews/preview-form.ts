@@ -3,7 +3,7 @@ import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 
 import { durationInput } from '../../../edit/changes/value-text.ts';
 import { durationIn, durationText } from '../../../ui/format/duration-field.ts';
-import { valuesOf } from '../git/git-form.ts';
+import { valuesOf, variablesProblem } from '../git/git-form.ts';
 
 export type PreviewSettings = NonNullable<PreviewsView['settings']>;
 type Patch = BodyOf<'updatePreviews'>;
@@ -172,7 +172,11 @@ export function invalidFields(form: PreviewForm, hasStoredToken: boolean) {
     ['maxCount', Number.isInteger(maxCount) && maxCount >= 1 && maxCount <= 100],
     ['expireAfterMs', expireAfterMs !== undefined],
     ['sleepAfterMs', sleepAfterMs !== undefined],
-    ['variableChanges', form.variableChanges.split('\n').every((line) => /^\s*($|\w+=)/.test(line))],
+    [
+      'variableChanges',
+      variablesProblem(form.variableChanges) === undefined &&
+        form.variableChanges.split('\n').every((line) => /^\s*($|\w+=)/.test(line)),
+    ],
     // Half of a scrub must not be dropped, because the previews would then get the original data.
     ['scrubService', seed === null || hasService || !hasCommand],
     ['scrubCommand', seed === null || hasCommand || !hasService],

@@ -89,7 +89,10 @@ export class StackFetcher<C extends Requester> {
               read: (paths) => repository.read(commit.id, paths),
               list: (path) => repository.list(commit.id, path),
             },
-            (text) => timeout.pauseDuring(() => parse(text)),
+            {
+              compose: (text) => timeout.pauseDuring(() => parse(text)),
+              variables: (text) => timeout.pauseDuring(() => this.#ports.stacks.sources.variables(text)),
+            },
           );
           const hostKeys = await repository.hostKeys();
           return { commit, stack, hostKeys, source: { ...source, hostKeys } };

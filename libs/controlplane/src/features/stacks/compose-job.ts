@@ -1,6 +1,7 @@
 import type { ExportInput, StoredText, TemplateResult } from '@skep/compose';
 
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
+import type { ParsedVariables, VariablesText } from './parse-variables.ts';
 
 /** A request to the Compose worker thread. */
 export type ComposeJob =
@@ -10,6 +11,7 @@ export type ComposeJob =
       readonly source: string;
       readonly variables: Readonly<Record<string, string>>;
     }
+  | { readonly kind: 'variables'; readonly text: VariablesText }
   | { readonly kind: 'template'; readonly name: string; readonly source: string }
   | { readonly kind: 'export'; readonly stack: ExportInput };
 
@@ -17,6 +19,7 @@ export type ComposeResponse =
   /** Sent once, when the worker has loaded its modules. */
   | { readonly kind: 'ready' }
   | { readonly kind: 'read'; readonly reading: ParsedCompose }
+  | { readonly kind: 'variables'; readonly result: ParsedVariables }
   | { readonly kind: 'clean'; readonly stored: StoredText }
   | { readonly kind: 'export'; readonly source: string }
   | { readonly kind: 'template'; readonly result: TemplateResult }

@@ -16,6 +16,7 @@ import {
   decideOverdueJob,
 } from './compose-timeout.ts';
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
+import type { ParsedVariables, VariablesText } from './parse-variables.ts';
 
 /** The worker takes a second to start, and much longer on a host that is booting or has a slow CPU. */
 const START_TIMEOUT_MS = 60_000;
@@ -55,6 +56,12 @@ export class ComposeReader {
   async read(text: ComposeText, kept: ExistingPayloads): Promise<ParsedCompose> {
     const response = await this.#submit({ kind: 'read', text, kept }, text.source.length);
     return response.reading;
+  }
+
+  /** Expands the `.env` file of a stack. @throws SwarmError like {@link read}. */
+  async variables(text: VariablesText): Promise<ParsedVariables> {
+    const response = await this.#submit({ kind: 'variables', text }, text.source.length);
+    return response.result;
   }
 
   /** Removes the secrets from a file that an earlier version stored. @throws SwarmError like {@link read}. */

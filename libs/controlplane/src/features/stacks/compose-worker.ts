@@ -6,6 +6,7 @@ import { assert, errorMessage } from '@skep/kernel';
 
 import type { ComposeResponse, ComposeJob } from './compose-job.ts';
 import { parseCompose } from './parse-compose.ts';
+import { parseVariables } from './parse-variables.ts';
 
 /*
  * The worker thread that parses Compose files. A large file takes seconds, which must not block the manager's event
@@ -32,6 +33,8 @@ function runJob(job: ComposeJob): ComposeResponse {
     switch (job.kind) {
       case 'read':
         return { kind: 'read', reading: parseCompose(job.text, job.kept) };
+      case 'variables':
+        return { kind: 'variables', result: parseVariables(job.text) };
       case 'clean':
         return { kind: 'clean', stored: withoutSecrets(job.source, job.variables) };
       case 'template':

@@ -2,6 +2,7 @@ import { exportStack } from '@skep/compose';
 
 import type { ChangesState } from '../../consensus/state/state-access.ts';
 import { parseCompose } from './parse-compose.ts';
+import { parseVariables } from './parse-variables.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 
 const NO_PROBLEMS = { warnings: [], blockers: [] };
@@ -18,6 +19,7 @@ export function inProcessStackPorts(
     yieldToEventLoop: () => Promise.resolve(),
     compose: {
       read: (text, kept) => wait().then(() => parseCompose(text, kept)),
+      variables: (text) => Promise.resolve(parseVariables(text)),
       clean: unused,
       export: (stack) => Promise.resolve(exportStack(stack)),
     },

@@ -1,6 +1,7 @@
 export { ComposeReader } from './compose-reader.ts';
 export { dryRun, toBlockers } from './dry-run.ts';
 export { parseCompose, type ParsedCompose } from './parse-compose.ts';
+export { parseVariables } from './parse-variables.ts';
 export { toPlan } from './plan-builder.ts';
 export { withNetworkNames } from './readable-spec.ts';
 export { ServicePlanner } from './service-planner.ts';

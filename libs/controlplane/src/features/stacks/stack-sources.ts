@@ -15,6 +15,7 @@ import { projectOf, type ReadTx } from '@skep/store';
 import { toBlockers } from './dry-run.ts';
 import { exportInput } from './export-input.ts';
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
+import type { ParsedVariables, VariablesText } from './parse-variables.ts';
 import { asPreview } from './preview-stack.ts';
 import { isManaged, qualifyStack } from './qualify-stack.ts';
 import { deployedDirectories, withCurrentDirectories } from './stack-directories.ts';
@@ -44,6 +45,11 @@ export class StackSources {
 
   constructor(ports: SourcePorts) {
     this.#ports = ports;
+  }
+
+  /** Expands the `.env` file of a stack. */
+  variables(text: VariablesText): Promise<ParsedVariables> {
+    return this.#ports.compose.variables(text);
   }
 
   /** Generates a Compose file for the current state of a stack. @throws SwarmError `not_found`. */
