@@ -15,6 +15,8 @@ const ListedFile = z.strictObject({
   mode: z.int().min(0).max(0o7777).default(0o644),
   uid: z.int().nonnegative().default(0),
   gid: z.int().nonnegative().default(0),
+  /** Set on the last file of a listing that ends before the directory does. */
+  hasMore: z.literal(true).optional(),
 });
 export type ListedFile = z.output<typeof ListedFile>;
 

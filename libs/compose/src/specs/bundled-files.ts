@@ -15,6 +15,7 @@ const BUNDLED_FILES_MAX = 100;
 const BUNDLED_BYTES_MAX = 1024 * 1024;
 
 export const NOT_FOUND_REASON = 'it was not found next to the Compose file, or not sent with it';
+export const TOO_MANY_FILES_REASON = `the stack would exceed its limit of ${String(BUNDLED_FILES_MAX)} copied files or ${formatBytes(BUNDLED_BYTES_MAX)}`;
 
 type PayloadKind = 'secrets' | 'configs';
 
@@ -84,9 +85,7 @@ export class BundledFiles {
     const sizes = new Map([...this.#byPath].map(([path, { size }]) => [path, size]));
     requested.forEach(({ full, size }) => sizes.set(full, size));
     const bytes = [...sizes.values()].reduce((sum, size) => sum + size, 0);
-    return sizes.size > BUNDLED_FILES_MAX || bytes > BUNDLED_BYTES_MAX
-      ? `the stack would exceed its limit of ${String(BUNDLED_FILES_MAX)} copied files or ${formatBytes(BUNDLED_BYTES_MAX)}`
-      : undefined;
+    return sizes.size > BUNDLED_FILES_MAX || bytes > BUNDLED_BYTES_MAX ? TOO_MANY_FILES_REASON : undefined;
   }
 
   #payloadOf(

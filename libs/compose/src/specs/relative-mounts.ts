@@ -4,7 +4,7 @@ import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import { listNames } from '../diagnostics/warnings.ts';
 import type { ListedFile } from '../files/listing.ts';
 import { normalizePath } from '../files/stack-files.ts';
-import { isPrivate, NOT_FOUND_REASON, type BundledFile } from './bundled-files.ts';
+import { isPrivate, NOT_FOUND_REASON, TOO_MANY_FILES_REASON, type BundledFile } from './bundled-files.ts';
 import type { Writer } from './data-directories.ts';
 import { checkConfiguredDirectories, locationFinding } from './directory-findings.ts';
 import { baseVariableOf, canonicalSource, checkoutPathOf, type RelativeBind } from './directory-locations.ts';
@@ -124,8 +124,9 @@ function bundle(
   }
   // A config cannot be empty.
   const files = listed.filter(({ size }) => size > 0);
-  if (files.length === 0) {
-    return 'it is empty';
+  const isIncomplete = listed.some(({ hasMore }) => hasMore === true);
+  if (isIncomplete || files.length === 0) {
+    return isIncomplete ? TOO_MANY_FILES_REASON : 'it is empty';
   }
   const target = normalizePath(mount.target);
   const bundled = context.bundled.add(files, { root: source, target }, context);

@@ -5,7 +5,7 @@ import { formatListing } from '@skep/compose';
 
 type Listing = Parameters<typeof formatListing>[0];
 
-/** Above the limit for a stack, so that the consumer of the listing reports that limit. */
+/** Above the limit for a stack. A longer listing ends with `hasMore`. */
 const FILES_MAX = 200;
 /** Bounds the time spent in a large data directory. */
 const ENTRIES_MAX = 10_000;
@@ -36,6 +36,10 @@ function filesOf(root: string): Listing {
     for (const name of namesIn(folder)) {
       entries += 1;
       if (found.length >= FILES_MAX || entries > ENTRIES_MAX) {
+        const last = found.at(-1);
+        if (last !== undefined) {
+          last.hasMore = true;
+        }
         break;
       }
       const path = join(folder, name);

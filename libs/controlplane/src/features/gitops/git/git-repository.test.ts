@@ -82,6 +82,16 @@ test('names the file that exceeds the size limit', async () => {
   );
 });
 
+test('marks a listing that ends before its directory does', async () => {
+  const files = Array.from({ length: 201 }, (_, index) => [`conf/${index === 0 ? '' : 'd/'}${index}`, '']);
+  server.commit(Object.fromEntries(files) as Record<string, string>, 'First', 'many');
+  const listings = await GitRepository.use(at(server.address('many')), context(), async (repository) => {
+    const { id } = await repository.fetch(await repository.find(undefined));
+    return [await repository.list(id, 'conf'), await repository.list(id, 'conf/d')];
+  });
+  expect(listings.map((listed) => listed?.at(-1)?.hasMore)).toEqual([true, undefined]);
+});
+
 test('checks the address of a redirect before connecting to it', async () => {
   const front = createServer(({ url = '' }, response) => {
     response.writeHead(302, { location: new URL(url, server.address()).href }).end();

@@ -50,6 +50,8 @@ export interface ListedFile {
   readonly path: string;
   readonly size: number;
   readonly mode: number;
+  /** Set on the last file of a listing that ends before the directory does. */
+  readonly hasMore?: true;
 }
 
 type GitCallOptions = Partial<Pick<GitCall, 'input' | 'outputBytesMax'>>;
@@ -241,7 +243,8 @@ export class GitRepository {
 
   /** Lists the file at a path, or the files below it. Returns undefined if there are none. */
   async list(commit: string, path: string): Promise<ListedFile[] | undefined> {
-    const files = (await this.#filesBelow(commit, path)).slice(0, LISTED_MAX);
+    const all = await this.#filesBelow(commit, path);
+    const files = all.slice(0, LISTED_MAX);
     if (files.length === 0) {
       return undefined;
     }
@@ -250,12 +253,16 @@ export class GitRepository {
       commit,
       files.map((file) => file.path),
     );
-    return files.flatMap((file) => {
+    const listed = files.flatMap((file): ListedFile[] => {
       const entry = entries.get(file.path);
       const inner = file.path === path ? '' : file.path.slice(path === '' ? 0 : path.length + 1);
       const mode = file.mode === '100755' ? 0o755 : 0o644;
       return entry?.type === 'file' ? [{ path: inner, size: entry.size, mode }] : [];
     });
+    const last = listed.at(-1);
+    return all.length > LISTED_MAX && last !== undefined
+      ? listed.with(-1, { ...last, hasMore: true })
+      : listed;
   }
 
   /** Lists the paths of all files below a directory, without fetching them. */
