@@ -25,7 +25,9 @@ function editDistance(from: string, to: string): number {
 /** Returns the candidates nearest to a mistyped word, for "did you mean" suggestions. Empty if none is close. */
 export function closest(word: string, candidates: readonly string[]): string[] {
   const maxDistance = Math.max(1, Math.floor(word.replace(/^-+/, '').length / 3));
-  const scored = candidates.map((candidate) => ({ candidate, steps: editDistance(word, candidate) }));
+  const scored = candidates
+    .filter((candidate) => Math.abs(candidate.length - word.length) <= maxDistance)
+    .map((candidate) => ({ candidate, steps: editDistance(word, candidate) }));
   const best = Math.min(...scored.map(({ steps }) => steps));
   return best > maxDistance
     ? []

@@ -1,11 +1,19 @@
 import { z } from 'zod';
 
-import { SwarmError, compileTemplate, type Template, type TemplateFunctions } from '@skep/kernel';
+import {
+  SwarmError,
+  TemplateBudget,
+  compileTemplate,
+  joinWithinLimit,
+  memoizeByObject,
+  type Template,
+  type TemplateFunctions,
+} from '@skep/kernel';
 
 /** The template driver that renders a secret or config for each task. */
 export const Templating = z.enum(['golang']);
 
-/** The fields available to service templates, as in Docker. */
+/** The fields available to service templates, as in Docker. All templates that use one context share a budget. */
 export interface TemplateContext {
   readonly Service: {
     readonly ID: string;
@@ -27,7 +35,14 @@ const FIELDS = {
 };
 
 /** In Docker's service templates, the separator is the first argument. */
-const join = (separator: unknown, ...texts: readonly unknown[]): string => texts.join(String(separator));
+const join = (separator: unknown, ...texts: readonly unknown[]): string =>
+  joinWithinLimit(texts, String(separator));
+
+const budgetOf = memoizeByObject<TemplateContext, TemplateBudget>(() => new TemplateBudget());
+
+/** The leader expands some fields for each task, so a field gets a small part of the budget. */
+const fieldBudget = ({ length }: string, context: TemplateContext): TemplateBudget =>
+  new TemplateBudget({ steps: 10_000 + length, characters: 1024 * 1024 + 2 * length }, budgetOf(context));
 
 function compile(text: string, what: string, functions: TemplateFunctions = {}): Template {
   return compileTemplate(text, { what, fields: FIELDS, functions: { join, ...functions }, missing: '' });
@@ -39,7 +54,10 @@ function compile(text: string, what: string, functions: TemplateFunctions = {}):
  */
 export function expandTemplate(text: string, context: TemplateContext, what: string): string {
   // An unclosed `{{` is not a template: applications use braces too.
-  return /\{\{[^]*\}\}/.test(text) ? compile(text, what)(context) : text;
+  const start = text.indexOf('{{');
+  return start !== -1 && text.includes('}}', start + 2)
+    ? compile(text, what)(context, fieldBudget(text, context))
+    : text;
 }
 
 /** The additional functions of secret and config templates. Each returns undefined if the task lacks the item. */
@@ -77,7 +95,7 @@ export function payloadTemplate(
     secret: contentOf('secret'),
     config: contentOf('config'),
   });
-  return (context) => new TextEncoder().encode(template(context));
+  return (context) => new TextEncoder().encode(template(context, budgetOf(context)));
 }
 
 function decode(data: Uint8Array, what: string): string {

@@ -80,12 +80,18 @@ export function injectedFilesOf(task: Task, node: TaskNode, payloads: Payloads):
   const references = referencesOf(task.spec.container);
   const files = references.map((reference) => ({ ...reference, payload: payloadOf(payloads, reference) }));
   const context = templateContextOf(task, node);
-  const contentAt = (requested: Reference['kind'], target: string): Uint8Array | undefined =>
-    files.find(({ kind, file }) => kind === requested && file.name === target)?.payload.data;
+  // A template can repeat a lookup many times.
+  const contents = new Map(
+    files.toReversed().map(({ kind, file, payload }) => [`${kind} ${file.name}`, payload.data]),
+  );
+  const lines = Map.groupBy(task.spec.container.env ?? [], (line) => line.slice(0, line.indexOf('=') + 1));
   const lookups = {
-    env: (name: string) => environmentOf(task, name, context),
-    secret: (target: string) => contentAt('secret', target),
-    config: (target: string) => contentAt('config', target),
+    env: (name: string) => {
+      const line = lines.get(`${name}=`)?.[0];
+      return line && expandTemplate(line.slice(name.length + 1), context, `env ${name}`);
+    },
+    secret: (target: string) => contents.get(`secret ${target}`),
+    config: (target: string) => contents.get(`config ${target}`),
   };
   return files.map(({ kind, name, file, payload: { data, templating } }) => {
     const what = `${kind} ${name}`;
@@ -108,11 +114,6 @@ function toVariable(
     throw new SwarmError('invalid_argument', problem);
   }
   return { kind: 'variable', target: names.variable, content: variableValueOf(content) };
-}
-
-function environmentOf({ spec }: Task, name: string, context: TemplateContext): string | undefined {
-  const line = spec.container.env?.find((one) => one.startsWith(`${name}=`));
-  return line === undefined ? undefined : expandTemplate(line.slice(name.length + 1), context, `env ${name}`);
 }
 
 function payloadOf(payloads: Payloads, { kind, id, name }: Reference): WirePayload {

@@ -1,4 +1,5 @@
 import { throwTemplateProblem } from './lexer.ts';
+import { checkLength } from './limits.ts';
 
 /** Formats a value like Go's `%v`. */
 export function formatValue(value: unknown): string {
@@ -63,7 +64,8 @@ const FORMATS: Readonly<Record<string, (value: unknown, precision: string | unde
 
 function printf(format: unknown, ...args: readonly unknown[]): string {
   let next = 0;
-  return formatValue(format).replace(/%([-0]*)(\d*)(?:\.(\d+))?([a-zA-Z%])/g, (...match: string[]) => {
+  let padding = 0;
+  return formatValue(format).replace(/%([-0]*)([1-9]\d*)?(?:\.(\d+))?([a-zA-Z%])/g, (...match: string[]) => {
     const [all = '', flags = '', width = '', precision, verb = ''] = match;
     if (verb === '%') {
       return '%';
@@ -72,6 +74,8 @@ function printf(format: unknown, ...args: readonly unknown[]): string {
       FORMATS[verb]?.(args[next], precision) ?? throwTemplateProblem(`printf does not support ${all}`);
     next += 1;
     const size = Math.min(Number(width), 1000);
+    padding += size;
+    checkLength(padding);
     return flags.includes('-') ? text.padEnd(size) : text.padStart(size, flags.includes('0') ? '0' : ' ');
   });
 }
@@ -85,20 +89,26 @@ const print = (...args: readonly unknown[]): string =>
     })
     .join('');
 
+/** Like `Array.join`, but checks the length of the separators first. @throws LimitError */
+export function joinWithinLimit(texts: readonly unknown[], separator: string): string {
+  checkLength((texts.length - 1) * separator.length);
+  return texts.join(separator);
+}
+
 export type TemplateFunctions = Readonly<Record<string, (...args: readonly unknown[]) => unknown>>;
 
 /**
  * The built-in functions of Go templates, plus Docker's. The evaluator implements `and` and `or`, which short-circuit.
  */
 export const FUNCTIONS: TemplateFunctions = {
-  eq: (first, ...others) => others.some((other) => compare(first, other) === 0),
+  eq: (first, ...others) => {
+    const left = typeof first === 'number' ? first : formatValue(first);
+    return others.some((other) => compare(left, other) === 0);
+  },
   ge: (a, b) => compare(a, b) >= 0,
   gt: (a, b) => compare(a, b) > 0,
   index: (value, ...keys) => keys.reduce(elementOf, value),
-  join: (list, separator) =>
-    items(list)
-      .map(formatValue)
-      .join(formatValue(separator ?? '')),
+  join: (list, separator) => joinWithinLimit(items(list).map(formatValue), formatValue(separator ?? '')),
   json: (value) => JSON.stringify(value ?? null),
   le: (a, b) => compare(a, b) <= 0,
   len: lengthOf,
@@ -123,7 +133,7 @@ export const FUNCTIONS: TemplateFunctions = {
   title: (text) => formatValue(text).replace(/(^|\s)\p{Ll}/gu, (first) => first.toUpperCase()),
   truncate: (text, length) => Array.from(formatValue(text)).slice(0, Number(length)).join(''),
   urlquery: (...args) =>
-    encodeURIComponent(print(...args))
+    encodeURIComponent(print(...args).toWellFormed())
       .replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`)
       .replaceAll('%20', '+'),
   upper: (text) => formatValue(text).toUpperCase(),

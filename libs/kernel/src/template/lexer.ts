@@ -1,3 +1,5 @@
+import { LimitError } from '../budget.ts';
+
 /** A segment of a template: literal text, or an action between `{{` and `}}`. */
 export type Segment =
   | { readonly kind: 'text'; readonly text: string }
@@ -19,7 +21,13 @@ export function throwTemplateProblem(message: string): never {
 /** The current position of parsing or execution. Lines start at 1. */
 export interface Position {
   line: number;
+  /** The tokens that the lexer has read. */
+  tokenCount: number;
 }
+
+const ACTION_TOKENS_MAX = 10_000;
+/** The parser reads the tokens of an action once for each level. */
+const PARENTHESES_MAX = 32;
 
 /**
  * Splits a template into segments. `{{-` and `-}}` trim the adjacent whitespace, and comments are dropped. It is lazy,
@@ -51,15 +59,18 @@ export function* lex(template: string, progress: Position): Generator<Segment> {
     isTrimmed = /\s-$/.test(inner.slice(-2));
     const action = inner.slice(isTrimmedAfter ? 1 : 0, isTrimmed ? -1 : undefined).trim();
     if (!(action.startsWith('/*') && action.endsWith('*/'))) {
-      yield { kind: 'action', tokens: tokenize(action) };
+      const tokens = tokenize(action);
+      progress.tokenCount += tokens.length;
+      yield { kind: 'action', tokens };
     }
+    progress.tokenCount += 1;
     advance(end + 2);
   }
 }
 
-/** Returns the index of the `}}` that closes an action, skipping quoted strings. */
+/** Returns the index of the `}}` that closes an action, skipping quoted strings. An unclosed string or comment is skipped too, so that no text is scanned twice. */
 function findActionEnd(text: string, from: number): number {
-  const part = /"(?:[^"\\\n]|\\.)*"|`[^`]*`|'(?:[^'\\\n]|\\.)*'|\/\*[^]*?\*\/|\}\}|[^]/gy;
+  const part = /"(?:[^"\\\n]|\\.)*"?|`[^`]*`?|'(?:[^'\\\n]|\\.)*'?|\/\*[^]*?(?:\*\/|$)|\}\}|[^"`'/}]+|[^]/gy;
   part.lastIndex = from;
   for (let match = part.exec(text); match !== null; match = part.exec(text)) {
     if (match[0] === '}}') {
@@ -75,6 +86,7 @@ const TOKEN =
 function tokenize(text: string): Token[] {
   const tokens: Token[] = [];
   let position = 0;
+  let depth = 0;
   while (position < text.length) {
     TOKEN.lastIndex = position;
     const match = TOKEN.exec(text);
@@ -82,7 +94,10 @@ function tokenize(text: string): Token[] {
       return throwTemplateProblem(`invalid syntax at "${text.slice(position, position + 40).trim()}"`);
     }
     position = TOKEN.lastIndex;
-    tokens.push(tokenOf(match));
+    depth = Math.max(0, depth + Number(match[6] === '(') - Number(match[6] === ')'));
+    if (tokens.push(tokenOf(match)) > ACTION_TOKENS_MAX || depth > PARENTHESES_MAX) {
+      throw new LimitError('the action is too long or too deeply nested');
+    }
   }
   return tokens.length === 0 ? throwTemplateProblem('empty action {{}}') : tokens;
 }

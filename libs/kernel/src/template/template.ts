@@ -1,11 +1,13 @@
+import { LimitError } from '../budget.ts';
 import { SwarmError } from '../errors.ts';
 import { checkNodes, type Fields } from './check.ts';
 import { FUNCTIONS, isTrue, formatValue, type TemplateFunctions } from './functions.ts';
 import { throwTemplateProblem, TemplateProblem, type Position } from './lexer.ts';
+import { TemplateBudget, ValueSizes, checkLength } from './limits.ts';
 import { parseTemplate, type Expression, type Node } from './parser.ts';
 
-/** A compiled Go template (text/template). */
-export type Template = (data: unknown) => string;
+/** A compiled Go template (text/template). Without a budget, an execution gets the default one. */
+export type Template = (data: unknown, budget?: TemplateBudget) => string;
 
 export interface TemplateOptions {
   /** The name of the template, which prefixes each error message. */
@@ -18,9 +20,8 @@ export interface TemplateOptions {
   readonly missing?: string;
 }
 
-/** Maximum length of the output and of any intermediate string. */
-const LENGTH_MAX = 4 * 1024 * 1024;
-const STEPS_MAX = 1_000_000;
+/** These functions do not read the items of a list or map. */
+const SHALLOW_FUNCTIONS: ReadonlySet<string> = new Set(['index', 'len', 'not']);
 
 /**
  * Compiles a template. Field names are case-insensitive, so `.Spec.Name` finds `spec.name`.
@@ -30,14 +31,14 @@ const STEPS_MAX = 1_000_000;
 export function compileTemplate(text: string, options: TemplateOptions): Template {
   const { functions = {}, fields = null } = options;
   const withErrorContext = <T>(work: (position: Position) => T): T => {
-    const position = { line: 1 };
+    const position = { line: 1, tokenCount: 0 };
     try {
       return work(position);
     } catch (error) {
       const problem =
         error instanceof RangeError
           ? 'nesting is too deep'
-          : error instanceof TemplateProblem && error.message;
+          : (error instanceof TemplateProblem || error instanceof LimitError) && error.message;
       if (problem === false) {
         throw error;
       }
@@ -45,12 +46,18 @@ export function compileTemplate(text: string, options: TemplateOptions): Templat
       throw new SwarmError('invalid_argument', `${options.what}${location}: ${problem}`, { cause: error });
     }
   };
-  const nodes = withErrorContext((position) => {
+  const { nodes, tokenCount } = withErrorContext((position) => {
     const parsed = parseTemplate(text, position);
     checkNodes(parsed, { functions, position, root: fields, dot: fields });
-    return parsed;
+    return { nodes: parsed, tokenCount: position.tokenCount };
   });
-  return (data) => withErrorContext((position) => new Execution(options, position).execute(nodes, data));
+  return (data, budget = new TemplateBudget()) =>
+    withErrorContext((position) => {
+      // The parts that never execute had to be compiled too.
+      budget.spendSteps(tokenCount);
+      budget.spendCharacters(text.length);
+      return new Execution(options, position, budget).execute(nodes, data);
+    });
 }
 
 interface Scope {
@@ -66,9 +73,11 @@ interface Scope {
 class Variables {
   readonly #values = new Map<string, unknown>();
   readonly #outer: Variables | undefined;
+  readonly depth: number;
 
   constructor(outer?: Variables) {
     this.#outer = outer;
+    this.depth = (outer?.depth ?? 0) + 1;
   }
 
   declare(name: string, value: unknown): this {
@@ -101,10 +110,12 @@ class Execution {
   readonly #options: TemplateOptions;
   readonly #progress: Position;
   readonly #parts: string[] = [];
+  readonly #budget: TemplateBudget;
+  readonly #sizes = new ValueSizes();
   #length = 0;
-  #steps = 0;
 
-  constructor(options: TemplateOptions, position: Position) {
+  constructor(options: TemplateOptions, position: Position, budget: TemplateBudget) {
+    this.#budget = budget;
     this.#options = options;
     this.#progress = position;
   }
@@ -115,24 +126,14 @@ class Execution {
   }
 
   #write(text: string): void {
-    this.#length += this.#checkLength(text).length;
+    this.#length += text.length;
+    checkLength(this.#length);
+    this.#budget.spendCharacters(text.length);
     this.#parts.push(text);
-    if (this.#length > LENGTH_MAX) {
-      throwTemplateProblem('output is too long');
-    }
-  }
-
-  #checkLength<T>(value: T): T {
-    return typeof value === 'string' && value.length > LENGTH_MAX
-      ? throwTemplateProblem('output is too long')
-      : value;
   }
 
   #step(count = 1): void {
-    this.#steps += count;
-    if (this.#steps > STEPS_MAX) {
-      throwTemplateProblem('too many evaluation steps');
-    }
+    this.#budget.spendSteps(count);
   }
 
   #run(nodes: readonly Node[], outer: Scope): LoopControl {
@@ -159,6 +160,7 @@ class Execution {
     const value = this.#evaluate(node.value, scope);
     switch (node.kind) {
       case 'print':
+        this.#budget.spendCharacters(typeof value === 'string' ? 0 : this.#sizes.of(value));
         this.#write(formatValue(value));
         return undefined;
       case 'set':
@@ -186,8 +188,6 @@ class Execution {
     if (items.length === 0) {
       return this.#run(node.otherwise, scope);
     }
-    // The items have a cost even if the loop ends early.
-    this.#step(items.length);
     for (const [key, data] of items) {
       const variables = new Variables(scope.variables);
       const [first, second] = node.names;
@@ -204,32 +204,46 @@ class Execution {
     return undefined;
   }
 
-  /** Returns the key-value pairs for `range`: of a list, of a map, or the integers from 0 to a number. */
+  /** Returns the key-value pairs for `range`: of a list, of a map, or the integers from 0 to a number. They have a cost even if the loop ends early. */
   #itemsOf(value: unknown): readonly (readonly [unknown, unknown])[] {
     if (typeof value === 'number') {
-      const count =
-        value > STEPS_MAX
-          ? throwTemplateProblem('too many evaluation steps')
-          : Math.max(0, Math.floor(value));
+      const count = value > 0 ? Math.floor(value) : 0;
+      this.#step(count);
       return Array.from({ length: count }, (_, index) => [index, index]);
     }
     if (value === null || typeof value !== 'object') {
       return [];
     }
+    this.#step(Array.isArray(value) ? value.length : Object.keys(value).length);
     return Array.isArray(value) ? [...value.entries()] : Object.entries(value);
   }
 
   #evaluate(expression: Expression, scope: Scope): unknown {
-    this.#step();
+    // A variable is searched in all enclosing blocks.
+    this.#step(1 + Math.floor(scope.variables.depth / 16));
+    const value = this.#valueOf(expression, scope);
+    this.#budget.spendCharacters(this.#sizes.ofKeys(value));
+    return value;
+  }
+
+  #fieldAt(root: unknown, names: readonly string[]): unknown {
+    return (
+      names.reduce((value, name) => {
+        const isExact = typeof value === 'object' && value !== null && Object.hasOwn(value, name);
+        this.#budget.spendCharacters(name.length + (isExact ? 0 : this.#sizes.ofKeys(value)));
+        return fieldOf(value, name);
+      }, root) ?? this.#options.missing
+    );
+  }
+
+  #valueOf(expression: Expression, scope: Scope): unknown {
     switch (expression.kind) {
       case 'literal':
         return expression.value;
       case 'call':
-        return this.#checkLength(this.#call(expression, scope)) ?? this.#options.missing;
+        return this.#call(expression, scope) ?? this.#options.missing;
       case 'member':
-        return (
-          expression.names.reduce(fieldOf, this.#evaluate(expression.of, scope)) ?? this.#options.missing
-        );
+        return this.#fieldAt(this.#evaluate(expression.of, scope), expression.names);
       case 'path': {
         if (expression.from !== undefined) {
           return scope.variables.get(expression.from);
@@ -240,7 +254,7 @@ class Execution {
             `unknown field .${first}; available fields: ${fieldsOf(scope.data).join(', ')}`,
           );
         }
-        return expression.names.reduce(fieldOf, scope.data) ?? this.#options.missing;
+        return this.#fieldAt(scope.data, expression.names);
       }
     }
   }
@@ -258,7 +272,18 @@ class Execution {
       return value;
     }
     const callee = this.#options.functions?.[name] ?? FUNCTIONS[name];
-    return callee?.(...args.map((arg) => this.#evaluate(arg, scope)));
+    const values = args.map((arg) => this.#evaluate(arg, scope));
+    const isShallow = SHALLOW_FUNCTIONS.has(name);
+    const sizeOf = (value: unknown): number =>
+      isShallow && typeof value === 'object' ? 0 : this.#sizes.of(value);
+    // A function takes time and memory in proportion to its arguments, so they are paid for before the call.
+    const size = values.reduce<number>((sum, value) => sum + sizeOf(value), 0);
+    checkLength(size / 2);
+    this.#budget.spendCharacters(size);
+    const result = callee?.(...values);
+    checkLength(typeof result === 'string' ? result.length : 0);
+    this.#budget.spendCharacters(sizeOf(result));
+    return result;
   }
 }
 

@@ -6,3 +6,4 @@ export { default as isolateEnvironment } from './isolate-environment.ts';
 export { reservePort } from './reserve-port.ts';
 export { isFirstTier, testSize } from './test-size.ts';
 export { until } from './until.ts';
+export { repeatLines, runWorstCases, type WorstCase } from './worst-cases.ts';
