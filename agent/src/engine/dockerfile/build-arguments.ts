@@ -5,6 +5,7 @@ import { expandWord, type Variables } from './expand-word.ts';
 import { splitAssignment } from './flags.ts';
 import type { Instruction } from './instruction.ts';
 import type { Dockerfile } from './parse-dockerfile.ts';
+import type { PlanBudget } from './plan-budget.ts';
 
 export const PROXY = /^(?:http|https|ftp|no|all)_proxy$/i;
 
@@ -29,14 +30,23 @@ export function platformArguments(prefix: 'BUILD' | 'TARGET', full: Platform): [
 /** Applies an ARG instruction. A value comes from the build, else from the default, else from the global scope. */
 export function declareArguments(
   { args, escape }: Instruction,
-  scope: { readonly variables: Variables; readonly buildArgs: Variables; readonly globals: Variables },
+  scope: {
+    readonly variables: Variables;
+    readonly buildArgs: Variables;
+    readonly globals: Variables;
+    readonly budget: PlanBudget;
+  },
 ): { readonly variables: Variables; readonly names: readonly string[]; readonly createdBy: string } {
+  const { budget } = scope;
+  budget.steps.spend(scope.variables.size);
   const variables = new Map(scope.variables);
   const names: string[] = [];
   const shown = args.map(splitAssignment).map(([written, fallback]) => {
-    const name = expandWord(written, variables, escape);
-    const preset = fallback === undefined ? undefined : expandWord(fallback, variables, escape);
+    const name = expandWord(written, variables, escape, budget);
+    const preset = fallback === undefined ? undefined : expandWord(fallback, variables, escape, budget);
     const value = scope.buildArgs.get(name) ?? preset ?? scope.globals.get(name);
+    // The plan records both values for each declaration.
+    budget.text.spend((scope.buildArgs.get(name)?.length ?? 0) + (scope.globals.get(name)?.length ?? 0));
     if (value !== undefined) {
       variables.set(name, value);
     }

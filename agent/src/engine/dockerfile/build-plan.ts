@@ -141,6 +141,6 @@ export function contextPaths({ stages }: BuildPlan, name: string): readonly stri
         : [],
     )
     .map(({ path, nested }) =>
-      nested === undefined ? path : `${path}/${nested.replace(/[^/]*\*\*.*/s, '')}`,
+      nested === undefined ? path : `${path}/${nested.replace(/(?<=^|\/)[^/]*\*\*.*/s, '')}`,
     );
 }

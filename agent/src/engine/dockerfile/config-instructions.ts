@@ -9,6 +9,7 @@ import { expandWord, type Variables } from './expand-word.ts';
 import { splitAssignment } from './flags.ts';
 import { parseHealthcheck } from './healthcheck.ts';
 import type { Instruction } from './instruction.ts';
+import { totalLength, type PlanBudget } from './plan-budget.ts';
 import { withHeredocs } from './syntax.ts';
 
 /** What the instructions of a stage have set so far. */
@@ -29,7 +30,7 @@ interface Change {
 
 type Pair = readonly [string, string];
 type Expand = (word: string) => string;
-type Handler = (instruction: Instruction, state: ConfigState, expand: Expand) => Change;
+type Handler = (instruction: Instruction, state: ConfigState, expand: Expand, budget: PlanBudget) => Change;
 
 const HANDLERS: Readonly<Record<string, Handler>> = {
   CMD: (instruction, { config }) => {
@@ -40,15 +41,24 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
     const entrypoint = commandLine(instruction, config);
     return { config: { entrypoint, cmd: hasOwnCmd ? config.cmd : [] }, history: quotedList(entrypoint) };
   },
-  ENV: ({ args }, { config }, expand) => {
+  ENV: ({ args }, { config }, expand, budget) => {
+    budget.steps.spend(config.env.length + totalLength(config.env) / 32);
     const variables = expandPairs(args, expand);
     const env = formatPairs(new Map([...variablesOf(config.env), ...variables]));
     return { config: { env }, variables, history: formatPairs(variables).join(' ') };
   },
-  EXPOSE: ({ args }, { config }, expand) => {
+  EXPOSE: ({ args }, { config }, expand, budget) => {
+    budget.steps.spend(config.exposedPorts.length);
     const ports = new Set<string>();
-    for (const text of new Set(args.flatMap((word) => expand(word).match(/\S+/g) ?? []))) {
-      parsePorts(text).forEach((port) => ports.add(port));
+    const fields = (word: string): readonly string[] => {
+      const found = expand(word).match(/\S+/g) ?? [];
+      budget.steps.spend(found.length);
+      return found;
+    };
+    for (const text of new Set(args.flatMap((word) => fields(word)))) {
+      const range = parsePorts(text);
+      budget.steps.spend(4 * range.length);
+      range.forEach((port) => ports.add(port));
     }
     const listed = [...ports].sort().map((port) => `${port}:{}`);
     return {
@@ -60,7 +70,9 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
     const healthcheck = parseHealthcheck(rest, flags);
     return { config: { healthcheck }, history: formatHealthcheck(healthcheck) };
   },
-  LABEL: ({ args }, { config }, expand) => {
+  LABEL: ({ args }, { config }, expand, budget) => {
+    // An object is slower to copy than a map.
+    budget.steps.spend(4 * Object.keys(config.labels).length);
     const pairs = expandPairs(args, expand);
     const labels = { ...config.labels, ...Object.fromEntries(pairs) };
     return { config: { labels }, history: formatPairs(pairs).join(' ') };
@@ -77,7 +89,8 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
     return { config: { stopSignal }, history: stopSignal };
   },
   USER: ({ rest }, _state, expand) => ({ config: { user: expand(rest) }, history: expand(rest) }),
-  VOLUME: ({ args }, { config }, expand) => {
+  VOLUME: ({ args }, { config }, expand, budget) => {
+    budget.steps.spend(config.volumes.length);
     const paths = args.map(expand);
     if (paths.includes('')) {
       throw invalid('VOLUME specified can not be an empty string');
@@ -98,16 +111,25 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
 export function applyToConfig(
   state: ConfigState,
   instruction: Instruction,
+  budget: PlanBudget,
 ): { readonly state: ConfigState; readonly createdBy: string | undefined } {
   const { keyword, escape } = instruction;
-  const change = HANDLERS[keyword]?.(instruction, state, (word) => expandWord(word, state.variables, escape));
+  const change = HANDLERS[keyword]?.(
+    instruction,
+    state,
+    (word) => expandWord(word, state.variables, escape, budget),
+    budget,
+  );
   if (change === undefined) {
     throw invalid(`${keyword} is not allowed here`);
   }
+  budget.steps.spend(change.variables === undefined ? 0 : state.variables.size);
+  budget.text.spend(change.history?.length ?? 0);
   return {
     state: {
       config: { ...state.config, ...change.config },
-      variables: new Map([...state.variables, ...(change.variables ?? [])]),
+      variables:
+        change.variables === undefined ? state.variables : new Map([...state.variables, ...change.variables]),
       hasOwnCmd: state.hasOwnCmd || keyword === 'CMD',
     },
     createdBy: change.history === undefined ? undefined : `${keyword} ${change.history}`,

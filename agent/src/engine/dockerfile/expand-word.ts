@@ -2,6 +2,7 @@ import { matchEnds, modifierTokens } from '@skep/buildkit/patterns';
 import type { SwarmError } from '@skep/kernel';
 
 import { invalid } from './errors.ts';
+import { PlanBudget } from './plan-budget.ts';
 
 export type Variables = ReadonlyMap<string, string>;
 
@@ -14,13 +15,22 @@ const LENGTH_MAX = 2 * 1024 * 1024;
 const MATCH_STEPS_MAX = 20_000_000;
 
 /** Replaces variables, and removes quotes and escape characters. @throws SwarmError `invalid_argument` */
-export function expandWord(text: string, variables: Variables, escape = '\\'): string {
-  return new Expansion(text, variables, { escape, hasQuotes: true }).readUntil('');
+export function expandWord(
+  text: string,
+  variables: Variables,
+  escape = '\\',
+  budget: PlanBudget = new PlanBudget(),
+): string {
+  return new Expansion(text, variables, { escape, hasQuotes: true }, budget).readUntil('');
 }
 
 /** Expands the content of a here-document. Quotes are ordinary characters there, and the escape is always a backslash. */
-export function expandText(text: string, variables: Variables): string {
-  return new Expansion(text, variables, { escape: '\\', hasQuotes: false }).readUntil('');
+export function expandText(
+  text: string,
+  variables: Variables,
+  budget: PlanBudget = new PlanBudget(),
+): string {
+  return new Expansion(text, variables, { escape: '\\', hasQuotes: false }, budget).readUntil('');
 }
 
 interface Syntax {
@@ -32,11 +42,15 @@ class Expansion {
   readonly #text: string;
   readonly #variables: Variables;
   readonly #syntax: Syntax;
+  readonly #budget: PlanBudget;
   #at = 0;
   #depth = 0;
   #expandedLength = 0;
 
-  constructor(text: string, variables: Variables, syntax: Syntax) {
+  constructor(text: string, variables: Variables, syntax: Syntax, budget: PlanBudget) {
+    // The text is read one character at a time.
+    budget.steps.spend(1 + text.length / 2);
+    this.#budget = budget;
     this.#text = text;
     this.#variables = variables;
     this.#syntax = syntax;
@@ -85,6 +99,7 @@ class Expansion {
     const value = this.#take(/\{/y) === '' ? this.#bare() : this.#braced();
     this.#depth -= 1;
     this.#expandedLength += value.length;
+    this.#budget.text.spend(value.length);
     if (this.#expandedLength > LENGTH_MAX) {
       throw this.#error('the result is longer than 2 MiB');
     }
@@ -112,11 +127,28 @@ class Expansion {
       return value;
     }
     if (operator.startsWith('/')) {
-      return replaceMatches(value, this.readUntil('/', true), this.readUntil('}'), operator === '//');
+      const [pattern, replacement] = [this.readUntil('/', true), this.readUntil('}')];
+      this.#limitWork(
+        value,
+        pattern,
+        replacement.length + pattern.length * (pattern.includes('*') ? value.length : 1),
+      );
+      return replaceMatches(value, pattern, replacement, operator === '//');
     }
-    return /^[%#]/.test(operator)
-      ? trimMatch(value, this.readUntil('}', true), operator)
-      : this.#conditional(name, operator, this.readUntil('}'));
+    if (/^[%#]/.test(operator)) {
+      const pattern = this.readUntil('}', true);
+      this.#limitWork(value, pattern, pattern.length);
+      return trimMatch(value, pattern, operator);
+    }
+    return this.#conditional(name, operator, this.readUntil('}'));
+  }
+
+  #limitWork(value: string, pattern: string, stepsPerCharacter: number): void {
+    const steps = value.length * stepsPerCharacter;
+    if (steps > MATCH_STEPS_MAX) {
+      throw invalid('the value is too long for this variable modifier: process it in a RUN instruction');
+    }
+    this.#budget.steps.spend(value.length + pattern.length + steps / 10);
   }
 
   #conditional(name: string, operator: string, word: string): string {
@@ -148,15 +180,8 @@ class Expansion {
   }
 }
 
-function limitWork(steps: number): void {
-  if (steps > MATCH_STEPS_MAX) {
-    throw invalid('the value is too long for this variable modifier: process it in a RUN instruction');
-  }
-}
-
 /** Removes the shortest match at the start (`#`) or end (`%`), or the longest if the operator is doubled. */
 function trimMatch(value: string, pattern: string, operator: string): string {
-  limitWork(value.length * pattern.length);
   const orient = <T>(items: readonly T[]): readonly T[] =>
     operator.startsWith('%') ? items.toReversed() : items;
   const characters = orient(Array.from(value));
@@ -165,9 +190,6 @@ function trimMatch(value: string, pattern: string, operator: string): string {
 }
 
 function replaceMatches(value: string, pattern: string, replacement: string, isGlobal: boolean): string {
-  limitWork(
-    value.length * (replacement.length + pattern.length * (pattern.includes('*') ? value.length : 1)),
-  );
   const tokens = modifierTokens(pattern);
   const characters = Array.from(value);
   let result = '';

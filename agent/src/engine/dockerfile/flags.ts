@@ -47,7 +47,9 @@ export function parseFlags({ keyword, flags }: Pick<Statement, 'keyword' | 'flag
     if (isBoolean && value !== 'true' && value !== 'false') {
       throw invalid(`expecting boolean value for flag --${name}, not: ${value}`);
     }
-    parsed.set(name, [...(parsed.get(name) ?? []), value]);
+    const values = parsed.get(name) ?? [];
+    values.push(value);
+    parsed.set(name, values);
   }
   return parsed;
 }

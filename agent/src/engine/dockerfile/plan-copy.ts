@@ -9,6 +9,7 @@ import { expandText } from './expand-word.ts';
 import { parseModeChange } from './file-mode.ts';
 import { flagValue } from './flags.ts';
 import type { Instruction } from './instruction.ts';
+import { totalLength } from './plan-budget.ts';
 import type { PlannedStep, StepScope } from './step-scope.ts';
 
 const GIT_URL = /^(?:git:\/\/|ssh:\/\/|\w[\w.-]*@[\w.-]+:|https?:\/\/[^#?]*\.git(?:[#?]|$))/;
@@ -37,7 +38,7 @@ export async function planCopy(instruction: Instruction, scope: StepScope): Prom
     ...heredocs.map(({ name, content, isQuoted }): Input => ({
       kind: 'heredoc',
       name: fileName(name),
-      content: isQuoted ? content : expandText(content, scope.variables),
+      content: isQuoted ? content : expandText(content, scope.variables, scope.budget),
     })),
   ];
   checkChecksum(scope.expand(flagValue(flags, 'checksum')), inputs);
@@ -71,6 +72,8 @@ export async function planCopy(instruction: Instruction, scope: StepScope): Prom
 function inputOf(path: string, source: Source, { keyword, flags }: Instruction, scope: StepScope): Input {
   const isGit = GIT_URL.test(path);
   const exclude = (flags.get('exclude') ?? []).map(scope.expand);
+  // The patterns are later matched against each file name.
+  scope.budget.steps.spend(8 * totalLength(exclude));
   if (!isGit && !/^https?:\/\//.test(path)) {
     const selection = flagValue(flags, 'parents') === 'true' ? withParents(path) : plain(path);
     return { kind: 'files', source, selection: { ...selection, exclude } };

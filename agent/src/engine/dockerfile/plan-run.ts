@@ -6,6 +6,7 @@ import { invalid } from './errors.ts';
 import { flagValue } from './flags.ts';
 import type { Instruction } from './instruction.ts';
 import { MountOptions } from './mount-options.ts';
+import { totalLength } from './plan-budget.ts';
 import type { PlannedStep, StepScope } from './step-scope.ts';
 import { splitWords, withHeredocs } from './syntax.ts';
 
@@ -13,13 +14,19 @@ const MOUNTS_MAX = 1000;
 
 /** @throws SwarmError `invalid_argument` */
 export async function planRun(instruction: Instruction, scope: StepScope): Promise<PlannedStep> {
-  const { config, variables, argNames } = scope;
+  const { config, variables, argNames, budget } = scope;
   checkPrivileges(instruction, scope);
   const { words, script } = commandOf(instruction);
   const args = commandLine({ args: words, isExecForm: instruction.isExecForm }, config);
   if (args.length === 0) {
     throw invalid('arguments are required');
   }
+  // Each step gets a copy of the environment, and its history repeats the arguments.
+  const argValues = argNames.map((name) => variables.get(name) ?? '');
+  budget.steps.spend(variables.size + argNames.length + args.length);
+  [variables.keys(), variables.values(), argNames, argValues, args].forEach((texts) =>
+    budget.text.spend(totalLength(texts)),
+  );
   const { mounts, inputs } = await planMounts(instruction.flags.get('mount') ?? [], scope);
   const agent = mounts.find(({ type }) => type === 'ssh');
   const env = new Map([
@@ -83,6 +90,8 @@ async function planMounts(
   const mounts: Mount[] = [];
   const inputs: Input[] = [];
   for (const flag of flags) {
+    scope.budget.text.spend(scope.config.workingDir.length);
+    scope.budget.steps.spend(mounts.length / 16);
     const options = new MountOptions(flag, scope.expand);
     if (options.type === 'bind' || options.text('from') !== '') {
       const selection = {

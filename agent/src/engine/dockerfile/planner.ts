@@ -22,6 +22,7 @@ import { atLines, invalid } from './errors.ts';
 import { expandWord, type Variables } from './expand-word.ts';
 import { flagValue, suggestion } from './flags.ts';
 import type { Dockerfile, StageDefinition } from './parse-dockerfile.ts';
+import { PlanBudget } from './plan-budget.ts';
 import { planSteps, type StageScope, type StageState } from './plan-stage.ts';
 
 export interface PlanOptions extends Pick<StageScope, 'onInstruction'> {
@@ -46,6 +47,9 @@ interface Resolved {
   readonly state: StageState;
 }
 
+/** The planner recurses into the stages that a stage depends on. */
+const STAGE_DEPTH_MAX = 500;
+
 const DEFAULT_PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** `alpine` and `alpine:latest` name the same context. */
@@ -65,7 +69,11 @@ export function findTarget({ stages }: Dockerfile, target: string): StageDefinit
 }
 
 /** The predefined arguments and those declared before the first FROM. */
-export async function globalVariables(dockerfile: Dockerfile, options: PlanOptions): Promise<Variables> {
+export async function globalVariables(
+  dockerfile: Dockerfile,
+  options: PlanOptions,
+  budget: PlanBudget,
+): Promise<Variables> {
   const { buildArgs, hostPlatform, platform } = options;
   const definition = findTarget(dockerfile, options.target);
   const predefined = [
@@ -75,7 +83,7 @@ export async function globalVariables(dockerfile: Dockerfile, options: PlanOptio
   ];
   let globals: Variables = new Map(predefined.map(([name, value]) => [name, buildArgs.get(name) ?? value]));
   for (const instruction of dockerfile.globalArgs) {
-    const scope = { variables: globals, globals, buildArgs };
+    const scope = { variables: globals, globals, buildArgs, budget };
     globals = (await atLines(instruction.lines, () => declareArguments(instruction, scope))).variables;
   }
   return globals;
@@ -84,8 +92,9 @@ export async function globalVariables(dockerfile: Dockerfile, options: PlanOptio
 /** Plans the target stage and the stages that it depends on. Images of other stages are not resolved. */
 export async function planBuild(dockerfile: Dockerfile, options: PlanOptions): Promise<BuildPlan> {
   const { buildArgs, platform } = options;
-  const globals = await globalVariables(dockerfile, options);
-  const planner = new Planner(dockerfile, options, globals);
+  const budget = new PlanBudget();
+  const globals = await globalVariables(dockerfile, options, budget);
+  const planner = new Planner(dockerfile, options, globals, budget);
   const { stage } = await planner.stage(findTarget(dockerfile, options.target));
   for (const other of options.plansAllStages === true ? dockerfile.stages : []) {
     await planner.stage(other);
@@ -108,8 +117,10 @@ class Planner {
   readonly #definitions: readonly StageDefinition[];
   readonly #options: PlanOptions;
   readonly #globals: Variables;
+  readonly #budget: PlanBudget;
 
-  constructor({ stages }: Dockerfile, options: PlanOptions, globals: Variables) {
+  constructor({ stages }: Dockerfile, options: PlanOptions, globals: Variables, budget: PlanBudget) {
+    this.#budget = budget;
     this.#definitions = stages;
     this.#options = options;
     this.#globals = globals;
@@ -125,6 +136,11 @@ class Planner {
     if (this.#started.has(index)) {
       throw invalid(`circular dependency detected on stage: ${name}`);
     }
+    if (this.#started.size - this.planned.size >= STAGE_DEPTH_MAX) {
+      throw invalid(
+        `more than ${STAGE_DEPTH_MAX} stages depend on each other in a chain: merge some of them`,
+      );
+    }
     this.#started.add(index);
     // A context with the name of a stage replaces that stage.
     const isReplaced = written.name !== '' && this.#options.contexts.has(contextName(name));
@@ -132,7 +148,12 @@ class Planner {
       ? { ...written, from: { ...from, args: [name] }, instructions: [] }
       : written;
     const base = await atLines(from.lines, () => this.#base(definition));
-    const scope = { ...this.#options, globals: this.#globals, resolve: (each: string) => this.#from(each) };
+    const scope = {
+      ...this.#options,
+      globals: this.#globals,
+      budget: this.#budget,
+      resolve: (each: string) => this.#from(each),
+    };
     const { steps, state } = isReplaced
       ? { steps: [], state: base.state }
       : await planSteps(definition, base.state, scope);
@@ -152,11 +173,11 @@ class Planner {
 
   async #base({ from, index }: StageDefinition): Promise<Resolved & { readonly name: string }> {
     const [written = ''] = from.args;
-    const name = expandWord(written, this.#globals, from.escape);
+    const name = expandWord(written, this.#globals, from.escape, this.#budget);
     if (name === '') {
       throw invalid(`base name (${written}) should not be blank`);
     }
-    const earlier = this.#definitions.slice(0, index).findLast((each) => each.name === name.toLowerCase());
+    const earlier = this.#named(name, index);
     if (earlier !== undefined) {
       return {
         name,
@@ -168,11 +189,18 @@ class Planner {
     const platform =
       flag === ''
         ? this.#options.platform
-        : unwrap(parsePlatform(expandWord(flag, this.#globals, from.escape)));
+        : unwrap(parsePlatform(expandWord(flag, this.#globals, from.escape, this.#budget)));
     const resolved = await this.#external(name, platform);
     const reference = parseReference(name);
     const isImage = resolved.source.kind === 'image' && reference.ok;
     return { ...resolved, name: isImage ? formatReference(reference.value) : name };
+  }
+
+  /** Returns the last stage with a name before an index. */
+  #named(name: string, before: number): StageDefinition | undefined {
+    const lowerCase = name.toLowerCase();
+    this.#budget.steps.spend(this.#definitions.length / 32);
+    return this.#definitions.findLast((each) => each.index < before && each.name === lowerCase);
   }
 
   async #from(name: string): Promise<Source> {
@@ -182,7 +210,7 @@ class Planner {
     const isIndex = /^-?\d{1,9}$/.test(name);
     const definition = isIndex
       ? this.#definitions[Number(name)]
-      : this.#definitions.findLast((each) => each.name === name.toLowerCase());
+      : this.#named(name, this.#definitions.length);
     if (definition !== undefined) {
       await this.stage(definition);
       return { kind: 'stage', index: definition.index };

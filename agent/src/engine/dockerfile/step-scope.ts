@@ -1,6 +1,7 @@
 import type { Source, Step } from './build-plan.ts';
 import type { ConfigState } from './config-instructions.ts';
 import type { Variables } from './expand-word.ts';
+import type { PlanBudget } from './plan-budget.ts';
 
 /** The context for planning a RUN, COPY or ADD instruction. */
 export interface StepScope extends ConfigState {
@@ -8,6 +9,7 @@ export interface StepScope extends ConfigState {
   readonly argNames: readonly string[];
   readonly buildArgs: Variables;
   readonly allowsHostNetwork: boolean;
+  readonly budget: PlanBudget;
   readonly expand: (word: string) => string;
   /** Resolves `--from`. The empty name is the main context. */
   readonly resolve: (name: string) => Promise<Source>;

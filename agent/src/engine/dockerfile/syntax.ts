@@ -1,4 +1,4 @@
-import { tryParseJson } from '@skep/kernel';
+import { memoizeByObject, tryParseJson } from '@skep/kernel';
 
 import { invalid, parseError, withLines, type LineRange } from './errors.ts';
 
@@ -61,7 +61,7 @@ export function splitStatements(dockerfile: string): readonly Statement[] {
       }
     }
     if (statements.push({ ...head, heredocs, text, lines: [first, next], escape }) > STATEMENTS_MAX) {
-      throw invalid(`the Dockerfile has more than ${STATEMENTS_MAX} instructions`);
+      throw withLines(invalid(`the Dockerfile has more than ${STATEMENTS_MAX} instructions`), [first, next]);
     }
   }
   return statements;
@@ -159,16 +159,28 @@ function heredocMarkers(head: Head): readonly string[] {
     .filter((word) => /^\d*<<[^<]+$/.test(word));
 }
 
+const withoutTabs = (text: string): string => text.replaceAll(/^\t+/gm, '');
+
+/** The last index of each line, so that a missing terminator takes no search. */
+const lastIndexes = memoizeByObject((lines: readonly string[]) => ({
+  asWritten: new Map(lines.map((line, index) => [line, index])),
+  withoutTabs: new Map(lines.map((line, index) => [withoutTabs(line), index])),
+}));
+
 function readHeredoc(
   marker: string,
   from: { readonly rawLines: readonly string[]; readonly lines: readonly string[]; readonly start: number },
 ): { readonly heredoc: Heredoc; readonly end: number } | undefined {
   const written = marker.replace(/^\d*<<-?\s*/, '');
   const name = unquote(written);
-  const strip = (text: string): string => (/^\d*<<-/.test(marker) ? text.replaceAll(/^\t+/gm, '') : text);
-  const last = from.lines.findIndex((line, index) => index >= from.start && strip(line) === name);
-  if (last === -1) {
+  const stripsTabs = /^\d*<<-/.test(marker);
+  const strip = (text: string): string => (stripsTabs ? withoutTabs(text) : text);
+  if ((lastIndexes(from.lines)[stripsTabs ? 'withoutTabs' : 'asWritten'].get(name) ?? -1) < from.start) {
     return undefined;
+  }
+  let last = from.start;
+  while (last < from.lines.length && strip(from.lines[last] ?? '') !== name) {
+    last += 1;
   }
   const raw = from.rawLines.slice(from.start, last).join('');
   return {

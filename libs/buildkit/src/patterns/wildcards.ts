@@ -48,7 +48,8 @@ export function nameMatcher(pattern: string): (name: string) => boolean {
   if (!/[*?[\\]/.test(pattern)) {
     return (name) => name === pattern;
   }
-  const tokens = (pattern.match(/\[(?:\\.|[^\]\\])+\]|\\?./gsu) ?? []).map((text) => {
+  // The matches are read lazily, because each unclosed bracket takes a scan of the pattern.
+  const tokens = Array.from(pattern.matchAll(/\[(?:\\.|[^\]\\])+\]|\\?./gsu), ([text]) => {
     if (text === '[') {
       const message = `syntax error in pattern "${pattern.slice(0, 900)}": write [[] for a literal bracket`;
       throw new SwarmError('invalid_argument', message);

@@ -67,11 +67,11 @@ function* stageName({ from, name }: StageDefinition, earlier: ReadonlySet<string
 
 function* baseArguments(
   from: Instruction,
-  { globals, defaults }: Analysis,
+  { globals, defaults, budget }: Analysis,
   { declared, earlier }: Readonly<Record<'declared' | 'earlier', ReadonlySet<string>>>,
 ): Findings {
   const words = fromWords(from);
-  for (const name of unsetNames(words.join(' '), globals, from.escape).filter(
+  for (const name of unsetNames(words.join(' '), globals, from, budget).filter(
     (each) => !declared.has(each),
   )) {
     yield [
@@ -81,7 +81,7 @@ function* baseArguments(
     ];
   }
   const [base] = words;
-  const value = defaults && traceWord(base, defaults, from.escape).value;
+  const value = defaults && traceWord(base, defaults, from, budget).value;
   if (
     base.includes('$') &&
     value !== undefined &&

@@ -6,7 +6,7 @@ import { splitAssignment } from '../flags.ts';
 import type { Instruction } from '../instruction.ts';
 import type { Dockerfile } from '../parse-dockerfile.ts';
 import { findTarget } from '../planner.ts';
-import { commentsAbove, declaredNames, fromWords, traceWord, type Analysis } from './analysis.ts';
+import { commentsAbove, declaredNames, fromWords, spendAt, traceWord, type Analysis } from './analysis.ts';
 
 export function listTargets(text: string, { stages }: Dockerfile): readonly BuildTarget[] {
   const source = text.split('\n');
@@ -31,7 +31,9 @@ export function outlineOf(text: string, analysis: Analysis, plan: BuildPlan): Bu
           ),
         ),
     );
-  const args = usedArguments(analysis, plan).map((each) => ({
+  const used = usedArguments(analysis, plan);
+  used.forEach(({ at }) => spendAt(at, commentsAbove(source, at).length, analysis.budget));
+  const args = used.map((each) => ({
     name: each.name,
     description: describe(source, each.at, each.name),
     value: each.variables.get(each.name) ?? '',
@@ -54,14 +56,14 @@ interface Argument {
 }
 
 function usedArguments(analysis: Analysis, plan: BuildPlan): readonly Argument[] {
-  const { globals, globalArgs, stages, states, options } = analysis;
+  const { globals, globalArgs, stages, states, options, budget } = analysis;
   const globalNames = new Set([...globals.keys(), ...globalArgs.flatMap(declaredNames)]);
   const usedGlobals = stages
     .filter(({ index }) => plan.stages.has(index))
-    .flatMap(({ from }) => traceWord(fromWords(from).join(' '), globals, from.escape).names);
+    .flatMap(({ from }) => traceWord(fromWords(from).join(' '), globals, from, budget).names);
   const inStages: Argument[] = [];
   for (const [at, state] of [...states].filter(([{ keyword }]) => keyword === 'ARG')) {
-    const { variables } = declareArguments(at, { ...options, ...state, globals });
+    const { variables } = declareArguments(at, { ...options, ...state, globals, budget });
     for (const [name, fallback] of at.args.map(splitAssignment)) {
       if (fallback === undefined && globalNames.has(name)) {
         usedGlobals.push(name);
@@ -74,13 +76,16 @@ function usedArguments(analysis: Analysis, plan: BuildPlan): readonly Argument[]
 }
 
 /** Returns the global arguments with these names, and those that their default values use. */
-function globalArguments({ globals, globalArgs }: Analysis, names: readonly string[]): readonly Argument[] {
+function globalArguments(
+  { globals, globalArgs, budget }: Analysis,
+  names: readonly string[],
+): readonly Argument[] {
   const used = new Set(names);
   // In reverse order, because a default value can use earlier arguments.
   return globalArgs.toReversed().flatMap((at) => {
     for (const [name, fallback = ''] of at.args.map(splitAssignment).reverse()) {
       if (used.has(name)) {
-        traceWord(fallback, globals, at.escape).names.forEach((each) => used.add(each));
+        traceWord(fallback, globals, at, budget).names.forEach((each) => used.add(each));
       }
     }
     return declaredNames(at).flatMap((name) => (used.has(name) ? [{ at, name, variables: globals }] : []));

@@ -1,4 +1,3 @@
-import { IgnorePatterns } from '@skep/buildkit/patterns';
 import type { SwarmError } from '@skep/kernel';
 
 import type { CheckWarning } from '../../api/build-report.ts';
@@ -38,7 +37,7 @@ export function runChecks(
   }
   const skipped = new Map<Instruction, readonly string[]>();
   const everywhere = valuesOf(options, 'skip');
-  const warnings = [fileChecks(analysis, source), stageChecks(analysis, new IgnorePatterns(ignored))]
+  const warnings = [fileChecks(analysis, source), stageChecks(analysis, ignored)]
     .flatMap((findings) => [...limited(findings)])
     .filter(([rule, at]) => {
       const here = skipped.get(at) ?? valuesOf(optionsIn(commentsAbove(source, at)), 'skip');

@@ -1,4 +1,4 @@
-import type { IgnorePatterns } from '@skep/buildkit/patterns';
+import { IgnorePatterns } from '@skep/buildkit/patterns';
 import { formatPlatform, parsePlatform } from '@skep/oci';
 
 import { PROXY } from '../build-arguments.ts';
@@ -6,13 +6,23 @@ import { MAIN_CONTEXT } from '../build-plan.ts';
 import { splitAssignment } from '../flags.ts';
 import type { Instruction } from '../instruction.ts';
 import type { StageDefinition } from '../parse-dockerfile.ts';
+import { totalLength, type PlanBudget } from '../plan-budget.ts';
 import type { StageState } from '../plan-stage.ts';
 import { contextName } from '../planner.ts';
 import { splitWords } from '../syntax.ts';
-import { declaredNames, fromWords, traceWord, typoHint, unsetNames, type Analysis } from './analysis.ts';
+import {
+  declaredNames,
+  fromWords,
+  spendAt,
+  traceWord,
+  typoHint,
+  unsetNames,
+  type Analysis,
+} from './analysis.ts';
 import type { Findings } from './rules.ts';
 
 const EXPANDED = /^(?:ADD|ARG|COPY|ENV|EXPOSE|LABEL|STOPSIGNAL|USER|VOLUME|WORKDIR)$/;
+const IGNORE_STEPS_MAX = 20_000_000;
 const SENSITIVE = /_(?:(?:api)?key|auth|credentials?|passw(?:or)?d|pword|secret|token)_/i;
 const NOT_SENSITIVE = /_(?:file|public|version)_/i;
 
@@ -25,11 +35,14 @@ interface Declared {
 }
 
 /** The checks of the instructions that the planner reached. */
-export function* stageChecks(analysis: Analysis, ignored: IgnorePatterns): Findings {
+export function* stageChecks(analysis: Analysis, patterns: readonly string[]): Findings {
+  const { budget } = analysis;
+  const isIgnored = ignoreTest(patterns);
   const byStage = new Map<string, Declared>();
   for (const stage of analysis.stages) {
-    const { value: base = '' } = traceWord(fromWords(stage.from)[0], analysis.globals, stage.from.escape);
+    const { value: base = '' } = traceWord(fromWords(stage.from)[0], analysis.globals, stage.from, budget);
     const parent = byStage.get(base.toLowerCase());
+    spendAt(stage.from, parent?.args.size ?? 0, budget);
     const { contexts } = analysis.options;
     const key = contextName(base);
     const hasUnknownBase = contexts.has(key)
@@ -41,26 +54,40 @@ export function* stageChecks(analysis: Analysis, ignored: IgnorePatterns): Findi
     for (const each of stage.instructions) {
       const state = analysis.states.get(each);
       if (state !== undefined) {
-        yield* hasUnknownBase ? [] : undefinedVariables(each, state, declared);
+        yield* hasUnknownBase ? [] : undefinedVariables(each, state, declared, budget);
         yield* assignments(each);
         yield* command(each, state, last.get(each.keyword) === each);
-        yield* pathsAndPorts(each, state, declared);
+        yield* pathsAndPorts(each, state, declared, budget);
       }
     }
     yield* basePlatform(stage, base, analysis);
-    // With `!` patterns, an ignored directory can still contain files.
-    yield* ignored.hasExceptions ? [] : ignoredSources(stage, analysis, ignored);
+    yield* ignoredSources(stage, analysis, isIgnored);
   }
+}
+
+/** Returns a test for paths that the patterns are known to exclude. Like all warnings, these end at a limit. */
+function ignoreTest(patterns: readonly string[]): (path: string) => boolean {
+  const ignored = new IgnorePatterns(patterns);
+  const length = totalLength(patterns);
+  let steps = 0;
+  return (path) => {
+    steps += length * path.length;
+    // With `!` patterns, an ignored directory can still contain files.
+    return steps <= IGNORE_STEPS_MAX && !ignored.hasExceptions && ignored.excludes(path);
+  };
 }
 
 function* undefinedVariables(
   at: Instruction,
   { variables, argNames }: StageState,
   declared: Declared,
+  budget: PlanBudget,
 ): Findings {
   const names = new Set<string>();
   for (const word of [...[...at.flags.values()].flat(), ...(EXPANDED.test(at.keyword) ? at.args : [])]) {
-    unsetNames(word, variables, at.escape)
+    const unset = unsetNames(word, variables, at, budget);
+    spendAt(at, (unset.length * (argNames.length + variables.size)) / 16, budget);
+    unset
       .filter((name) => !declared.args.has(name) && !argNames.includes(name) && !PROXY.test(name))
       .forEach((name) => names.add(name));
     if (at.keyword === 'ARG') {
@@ -102,8 +129,13 @@ function* command(at: Instruction, { config }: StageState, isLast: boolean): Fin
   }
 }
 
-function* pathsAndPorts(at: Instruction, { variables }: StageState, declared: Declared): Findings {
-  const expanded = (): string => traceWord(at.rest, variables, at.escape).value ?? '';
+function* pathsAndPorts(
+  at: Instruction,
+  { variables }: StageState,
+  declared: Declared,
+  budget: PlanBudget,
+): Findings {
+  const expanded = (): string => traceWord(at.rest, variables, at, budget).value ?? '';
   if (at.keyword === 'WORKDIR' && !declared.hasWorkdir) {
     declared.hasWorkdir = true;
     if (/^[^/]/.test(expanded())) {
@@ -127,10 +159,10 @@ function* pathsAndPorts(at: Instruction, { variables }: StageState, declared: De
 function* basePlatform(
   { from, index }: StageDefinition,
   base: string,
-  { plan, globals, options }: Analysis,
+  { plan, globals, options, budget }: Analysis,
 ): Findings {
   const stage = plan?.stages.get(index);
-  const { value = '' } = traceWord(fromWords(from)[1], globals, from.escape);
+  const { value = '' } = traceWord(fromWords(from)[1], globals, from, budget);
   const expected = parsePlatform(value || formatPlatform(options.platform ?? options.hostPlatform));
   if (stage?.base.kind === 'image' && expected.ok) {
     const [actual, required] = [stage.config, expected.value].map(
@@ -149,14 +181,14 @@ function* basePlatform(
 function* ignoredSources(
   { index, instructions }: StageDefinition,
   { plan }: Analysis,
-  ignored: IgnorePatterns,
+  isIgnored: (path: string) => boolean,
 ): Findings {
   const inputs = new Map(plan?.stages.get(index)?.steps.map((step) => [step.lines[0], step.inputs]));
   for (const at of instructions.filter(({ keyword }) => keyword === 'COPY' || keyword === 'ADD')) {
     for (const input of inputs.get(at.lines[0]) ?? []) {
       const path =
         input.kind === 'files' && input.source === MAIN_CONTEXT ? input.selection.path.slice(1) : '';
-      if (path !== '' && ignored.excludes(path)) {
+      if (path !== '' && isIgnored(path)) {
         yield ['CopyIgnoredFile', at, `${at.keyword} reads '${path}', but .dockerignore excludes it`];
       }
     }
