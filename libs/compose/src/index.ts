@@ -26,6 +26,7 @@ export type { PayloadSpec } from './specs/payload-spec.ts';
 export { parseShortPort } from './specs/short-syntax.ts';
 export { UNCHANGED, withoutSecrets, type StoredText } from './files/stored-text.ts';
 export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts';
+export { variablesBudget } from './text/limits.ts';
 export { parseTemplate, type TemplateResult } from './template/parse-template.ts';
 export { listNames, mergeServices } from './diagnostics/warnings.ts';
 export { canonicalSource, isWithinSource, type DeployedDirectories } from './specs/directory-locations.ts';

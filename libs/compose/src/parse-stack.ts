@@ -3,11 +3,13 @@ import type { z } from 'zod';
 import { PLAIN_LIMITS, NetworkSpec, ObjectName, ServiceSpec, parseConstraint } from '@skep/model';
 
 import { ownValue, withLineFeeds } from '@skep/kernel';
+import { Budget } from '@skep/kernel/budget';
 import { buildsOf, type StackBuild } from './builds/builds.ts';
 import { builtImagesOf, builtNamesOf } from './builds/built-images.ts';
 import { imageOf, isImageName } from './builds/image-name.ts';
 import {
   DIAGNOSTICS_MAX,
+  formatPath,
   toDiagnostic,
   type Diagnostic,
   type DocumentPath,
@@ -52,6 +54,8 @@ export const STACK_TEXT_MAX = 1024 * 1024;
 
 /** Maximum total of services, networks, secrets and configs in a stack. */
 const OBJECTS_MAX = 1000;
+
+const MESSAGES_LENGTH_MAX = 64 * 1024 * 1024;
 
 export interface StackInput {
   readonly name: string;
@@ -140,7 +144,13 @@ function readStack(input: StackInput): StackResult {
   const source = new YamlText(withLineFeeds(input.text));
   const names: VariableNames = { open: new Set(), secret: new Set() };
   const findings: Finding[] = [...nameFindings(name)];
-  const report: Report = (finding) => void findings.push(finding);
+  // Each of many messages can quote the same long name.
+  const messages = new Budget(MESSAGES_LENGTH_MAX, 'the Compose file has too many errors and warnings');
+  const report: Report = (finding) => {
+    const { path, place = source.start() } = finding;
+    limitedAt({ path: [], place }, () => messages.spend(finding.message.length + formatPath(path).length));
+    findings.push(finding);
+  };
   const deployedFiles = input.files === undefined && kept !== undefined ? deployedFilesOf(kept) : [];
   const files = new StackFiles(input.files ?? {}, deployedFiles);
   const budget = stackBudget();

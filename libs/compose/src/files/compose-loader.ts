@@ -62,6 +62,8 @@ function fileRequest(file: string, folder: string, variables: Variables): FileRe
 const DEPTH_MAX = 16;
 /** Maximum length of a chain of services that extend each other in one file. */
 const CHAIN_MAX = 100;
+/** Merging a document takes time in proportion to all earlier ones. */
+const DOCUMENTS_MAX = 100;
 /** The minimum cost of a reference to a Compose file, which limits the number of merges. */
 const REFERENCE_SIZE = 2048;
 
@@ -102,7 +104,13 @@ export class ComposeLoader {
       errors.forEach(this.#report);
       return undefined;
     }
-    return text.trees(this.#report).map((tree) =>
+    const trees = text.trees(this.#report);
+    const excess = trees[DOCUMENTS_MAX];
+    if (excess !== undefined) {
+      const message = `there are more than ${String(DOCUMENTS_MAX)} Compose files or YAML documents; merge some of them`;
+      throw new LimitFinding(message, { path: [], place: excess.place });
+    }
+    return trees.map((tree) =>
       interpolate(tree, {
         variables,
         names: this.#names,
@@ -282,13 +290,20 @@ export class ComposeLoader {
         });
       }
     }
-    const all = values.size === 0 ? variables : { ...Object.fromEntries(values), ...variables };
-    limitedAt(at, () => this.#budget.spend(all === variables ? 0 : VALUE_SIZE * Object.keys(all).length));
+    const all = limitedAt(at, () => this.#withDefaults(variables, values));
     return files.reduce<Tree | undefined>(
       (below, file) =>
         this.#readFile({ path: pathFrom(folder, file), folder: projectDirectory, variables: all, below }, at),
       undefined,
     );
+  }
+
+  #withDefaults(variables: Variables, defaults: ReadonlyMap<string, string>): Variables {
+    if (defaults.size === 0) {
+      return variables;
+    }
+    this.#budget.spend(VALUE_SIZE * Object.keys(variables).length);
+    return { ...Object.fromEntries(defaults), ...variables };
   }
 
   /** Adds the default variables of an included file to `values`. Returns false if the env file is missing. */

@@ -1,5 +1,5 @@
 // The structure of a file that SOPS has encrypted. Its keys are plain text, so the parser needs no private key.
-import { isMap, isScalar, isSeq, parseAllDocuments, stringify, type Scalar } from 'yaml';
+import { isMap, isScalar, isSeq, parseAllDocuments, stringify, type Scalar, type YAMLMap } from 'yaml';
 
 import { decodeText, errorMessage, fail, isRecord, ok, present, type Result } from '@skep/kernel';
 import { Budget, LimitError } from '@skep/kernel/budget';
@@ -123,7 +123,8 @@ function parseDotenv(path: string, text: string, spend: Spend): SopsFile | undef
   };
 }
 
-function parseDocuments(path: string, text: string, spend: Spend): SopsFile | undefined {
+/** Returns the mapping of each document, or none if one is invalid. */
+function parseRoots(path: string, text: string): YAMLMap[] {
   const exceeded = spendOnTokens(text, tokenBudget());
   if (exceeded !== undefined) {
     throw limitAt(path, exceeded.line, exceeded.message);
@@ -137,10 +138,14 @@ function parseDocuments(path: string, text: string, spend: Spend): SopsFile | un
   const roots = documents.flatMap(({ contents, errors }) =>
     isMap(contents) && errors.length === 0 ? contents : [],
   );
+  return problem === undefined && roots.length === documents.length ? roots : [];
+}
+
+function parseDocuments(path: string, text: string, spend: Spend): SopsFile | undefined {
+  const roots = parseRoots(path, text);
   // SOPS writes no aliases.
-  const metadata: unknown =
-    roots.length === documents.length ? roots[0]?.get('sops', true)?.toJSON() : undefined;
-  if (problem !== undefined || !isRecord(metadata)) {
+  const metadata: unknown = roots[0]?.get('sops', true)?.toJSON();
+  if (!isRecord(metadata)) {
     return undefined;
   }
   roots.forEach((root) => root.delete('sops'));

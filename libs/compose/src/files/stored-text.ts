@@ -1,8 +1,9 @@
 import { Lexer, isScalar } from 'yaml';
 
+import { Budget } from '@skep/kernel/budget';
+
 import type { Finding } from '../diagnostics/diagnostics.ts';
 import { HOME, IMPLICIT_VARIABLES } from '../text/builtin-variables.ts';
-import { stackBudget } from '../text/limits.ts';
 import { interpolate, type VariableNames, type Variables } from '../tree/interpolate.ts';
 import { aliasTargets, valuesUnder } from '../tree/yaml-nodes.ts';
 import { YamlText } from '../tree/yaml-text.ts';
@@ -23,7 +24,9 @@ export interface StoredText {
  */
 export function withoutSecrets(text: string, variables: Variables = {}): StoredText {
   try {
-    const source = new YamlText(text);
+    // A stored file must open whatever its size. Nothing is expanded here.
+    const budget = new Budget(Infinity, '');
+    const source = new YamlText(text, undefined, budget);
     if (source.syntaxErrors().length > 0) {
       return UNREADABLE;
     }
@@ -33,7 +36,6 @@ export function withoutSecrets(text: string, variables: Variables = {}): StoredT
     }
     const findings: Finding[] = [];
     const trees = source.trees((finding) => void findings.push(finding));
-    const budget = stackBudget();
     trees.forEach((tree) => interpolate(tree, { variables: {}, names, budget, report: () => undefined }));
     return findings.some(({ severity }) => severity === 'error')
       ? UNREADABLE

@@ -1,3 +1,4 @@
+import { isLimitError } from '@skep/kernel/budget';
 import { expandTemplate, type SecretReference, type TemplateContext } from '@skep/model';
 import { secretVariableOf } from '@skep/model/secret-variables';
 
@@ -24,13 +25,21 @@ const ESCAPED = '{{"{{"}}';
  * Nodes expand Swarm's templates in environment variables. This escapes a template that is meant for the program, such as
  * `{{ .GatewayID }}`, so that it arrives unchanged. The error does not quote the value, which may be a password.
  */
-function withLiteralBraces(name: string, value: string, onError: (message: string) => void): string {
+function withLiteralBraces(
+  name: string,
+  value: string,
+  sample: TemplateContext,
+  onError: (message: string) => void,
+): string {
   const isForSwarm = /[{\s($]\.(?:Service|Node|Task)\./.test(value);
   try {
     // A template for Swarm is only compiled: whether it can be expanded depends on the task.
-    expandTemplate(isForSwarm ? `{{if false}}${value} {{end}}` : value, SAMPLE, name);
+    expandTemplate(isForSwarm ? `{{if false}}${value} {{end}}` : value, sample, name);
     return value;
-  } catch {
+  } catch (error: unknown) {
+    if (isLimitError(error)) {
+      throw error;
+    }
     if (isForSwarm) {
       onError(
         `${name} is not a valid template; check its fields of .Service, .Node and .Task, or write ${ESCAPED} for literal braces`,
@@ -75,12 +84,15 @@ export function toEnvironment(
       merged.set(name, value);
     }
   }
+  // The templates of a service share a budget, as they do on a node.
+  const sample = { ...SAMPLE };
   const lines = [...merged].flatMap(([name, value]) => {
     const place = service.environment?.get(name)?.place;
     const at =
       place === undefined ? { path: [...path, 'env_file'] } : { path: [...path, 'environment'], place };
+    const onError = (message: string): void => context.report({ severity: 'error', ...at, message });
     return typeof value === 'string'
-      ? `${name}=${withLiteralBraces(name, value, (message) => context.report({ severity: 'error', ...at, message }))}`
+      ? `${name}=${limitedAt(at, () => withLiteralBraces(name, value, sample, onError))}`
       : [];
   });
   const explicit = new Set(

@@ -15,9 +15,6 @@ import type { Tree } from './tree.ts';
 import { TOO_DEEP, nodeProblems, type NodeProblem } from './yaml-nodes.ts';
 import { TOKENS_MAX, spendOnTokens, tokenBudget } from './yaml-tokens.ts';
 
-/** Merging a document takes time in proportion to all earlier ones. */
-const DOCUMENTS_MAX = 100;
-
 /** Compose files write file modes with a leading zero (`0440`), which is YAML 1.1 octal. */
 const legacyOctal: ScalarTag = {
   tag: 'tag:yaml.org,2002:int',
@@ -85,12 +82,8 @@ export class YamlText {
   /** Returns a tree per document. Requires that there are no syntax errors. @throws LimitFinding */
   trees(report: Report): Tree[] {
     const builder = new TreeBuilder(this);
-    return this.documents.map((document, index) => {
+    return this.documents.map((document) => {
       const tree = builder.build(document.contents);
-      if (index === DOCUMENTS_MAX) {
-        const message = `there are more than ${String(DOCUMENTS_MAX)} Compose files or YAML documents; merge some of them`;
-        throw new LimitFinding(message, { path: [], place: tree.place });
-      }
       builder.problems.splice(0).forEach((problem) => report({ ...problem, path: [] }));
       return tree;
     });

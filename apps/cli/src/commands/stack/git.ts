@@ -1,4 +1,4 @@
-import { describeUnset, parseEnvFile } from '@skep/compose';
+import { describeUnset, parseEnvFile, variablesBudget } from '@skep/compose';
 import type { BodyOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, ownValue, parseDurationMs } from '@skep/kernel';
 
@@ -100,9 +100,11 @@ export function parseGitSource(
 /** Returns only the variables that flags set, because this host's environment is not available to later syncs. */
 export function explicitVariables(options: FileOptions): Record<string, string> {
   const variables: Record<string, string> = {};
+  const budget = variablesBudget();
   for (const file of options.envFile ?? []) {
     const { values, unset } = parseEnvFile(readText(file), {
       file,
+      budget,
       valueOf: (key) => ownValue(process.env, key),
     });
     if (unset.length > 0) {
