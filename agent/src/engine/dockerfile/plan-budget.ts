@@ -16,4 +16,4 @@ export class PlanBudget {
 }
 
 export const totalLength = (texts: Iterable<string>): number =>
-  Iterator.from(texts).reduce((sum, text) => sum + text.length, 0);
+  [...texts].reduce((sum, text) => sum + text.length, 0);
