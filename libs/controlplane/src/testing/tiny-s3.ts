@@ -59,6 +59,23 @@ export class TinyS3 {
     return fault !== undefined;
   }
 
+  /** Every second page is empty, as in a bucket with many delete markers. */
+  #page(query: URLSearchParams): string {
+    const [kind, after = ''] = (query.get('continuation-token') ?? 'keys').split('+=');
+    const keys = [...this.objects.keys()]
+      .sort()
+      .filter((each) => each.startsWith(query.get('prefix') ?? '') && each > after);
+    const page = kind === 'keys' ? keys.slice(0, PAGE) : [];
+    const token = `${kind === 'keys' ? 'gap' : 'keys'}+=${page.at(-1) ?? after}`;
+    const isTruncated = keys.length > page.length;
+    return [
+      `<ListBucketResult><IsTruncated>${String(isTruncated)}</IsTruncated>`,
+      isTruncated ? `<NextContinuationToken>${token}</NextContinuationToken>` : '',
+      ...page.map((each) => `<Contents><Key>${each}</Key></Contents>`),
+      '</ListBucketResult>',
+    ].join('');
+  }
+
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const chunks: Buffer[] = [];
     for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -100,12 +117,7 @@ export class TinyS3 {
       this.objects.delete(key);
       response.writeHead(204, this.isVersioned ? { 'x-amz-delete-marker': 'true' } : {}).end();
     } else if (key === '') {
-      const [prefix, after] = ['prefix', 'start-after'].map((name) => url.searchParams.get(name) ?? '');
-      const keys = [...this.objects.keys()]
-        .sort()
-        .filter((each) => each.startsWith(prefix!) && each > after!);
-      const page = keys.slice(0, PAGE).map((each) => `<Contents><Key>${each}</Key></Contents>`);
-      response.end(`<R><IsTruncated>${String(keys.length > PAGE)}</IsTruncated>${page.join('')}</R>`);
+      response.end(this.#page(url.searchParams));
     } else if (stored === undefined) {
       reject(404, 'NoSuchKey');
     } else {

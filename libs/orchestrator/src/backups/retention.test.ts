@@ -34,6 +34,16 @@ function input(
   };
 }
 
+/** The plan, with the copies that it leaves in place of those that it deletes. */
+function retained(all: RetentionInput): ReturnType<typeof planRetention> {
+  const plan = planRetention(all);
+  return {
+    ...plan,
+    volumes: all.volumes.filter((each) => !plan.volumes.includes(each)),
+    images: all.images.filter((each) => !plan.images.includes(each)),
+  };
+}
+
 const copy = (index: number, node: string, dataId?: string, name = 'db'): StoredVolumeCopy => ({
   backup: nameOf(index),
   node,
@@ -96,12 +106,12 @@ describe('retention rules', () => {
 
 describe('the newest good copy of a volume', () => {
   const remaining = (volumes: StoredVolumeCopy[], fields: Record<number, RecordFields> = {}): number[] =>
-    planRetention(input(4, { volumes }, fields)).volumes.map((each) => volumes.indexOf(each));
+    retained(input(4, { volumes }, fields)).volumes.map((each) => volumes.indexOf(each));
   const damaged = { error: 'bad', volumes: [{ node: 'a', name: 'db', error: 'damaged: bad' }] };
 
   test('is the only copy kept in an expired backup', () => {
     const volumes = [copy(0, 'a', 'x'), copy(1, 'a', 'x'), copy(1, 'b', 'y'), copy(3, 'b', 'y')];
-    expect(planRetention(input(4, { volumes }))).toEqual({
+    expect(retained(input(4, { volumes }))).toEqual({
       remove: [nameOf(0), nameOf(2)],
       trim: [nameOf(1)],
       volumes: [volumes[1], volumes[3]],
@@ -145,7 +155,7 @@ describe('the newest good copy of a volume', () => {
 
 test('the newest copy of an image remains while a service needs it', () => {
   const images = [0, 1].flatMap((index) => ['app', 'old'].map((name) => ({ backup: nameOf(index), name })));
-  const plan = planRetention(input(3, { images, neededImages: new Set(['app']) }));
+  const plan = retained(input(3, { images, neededImages: new Set(['app']) }));
   expect(plan).toMatchObject({ remove: [nameOf(0)], trim: [nameOf(1)], images: images.slice(2) });
 });
 
@@ -208,9 +218,7 @@ describe('the backup before a volume shrank', () => {
       ...copy(index, 'a', 'x'),
       sizeBytes,
     }));
-    return planRetention(input(sizes.length, { volumes }, fields)).volumes.map((each) =>
-      volumes.indexOf(each),
-    );
+    return retained(input(sizes.length, { volumes }, fields)).volumes.map((each) => volumes.indexOf(each));
   };
 
   test('remains, also after the smaller copy has expired', () => {

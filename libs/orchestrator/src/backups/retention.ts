@@ -33,16 +33,16 @@ export interface RetentionInput extends Omit<DestinationContents, 'statuses'> {
 export interface RetentionPlan {
   /** Backups to delete completely. */
   readonly remove: readonly string[];
-  /** Expired backups that keep their state file and the copies listed below. */
+  /** Expired backups that keep their state file and some copies. */
   readonly trim: readonly string[];
-  /** All copies that remain, in any backup. */
+  /** The copies to delete, from any backup. */
   readonly volumes: readonly StoredVolumeCopy[];
   readonly images: readonly StoredImageCopy[];
   readonly shrinkages: readonly Shrinkage[];
 }
 
 /**
- * Decides what remains in a destination. The rules of each schedule expire its backups, but its newest good backup, the
+ * Decides what to delete from a destination. The rules of each schedule expire its backups, but its newest good backup, the
  * newest good copy of every volume and needed image, and the backup before a shrinkage remain. Nothing of a schedule
  * expires while it has no good backup. Whatever would remain without a manual backup also remains with it.
  */
@@ -72,10 +72,10 @@ export function planRetention(input: RetentionInput): RetentionPlan {
   return {
     remove: expired.filter((name) => !holders.has(name)),
     trim: expired.filter((name) => holders.has(name)),
-    volumes: volumes.filter(remains),
+    volumes: volumes.filter((copy) => !remains(copy)),
     // The images of a backup are deleted together.
     images: [...Map.groupBy(images, ({ backup }) => backup).values()]
-      .filter((all) => all.some(remains))
+      .filter((all) => !all.some(remains))
       .flat(),
     shrinkages,
   };

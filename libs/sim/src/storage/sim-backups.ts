@@ -252,14 +252,13 @@ export class SimBackups {
   async #prune(
     access: Access,
     { volumes, confirm }: Parameters<BackupDestination['prune']>[0],
-  ): Promise<void> {
+  ): Promise<string[]> {
     const listed = await this.#operate(access, () => [...this.#copies]);
     const newest = [...this.#states.keys()].sort().at(-1);
     // Planted bug: an expired backup loses all of its volumes, including those that no newer backup has.
-    const retained = volumes.filter(
-      ({ backup }) => this.#ports.plant !== 'pruneWholeBackups' || backup === newest,
-    );
-    for (const copy of listed.filter((each) => !retained.includes(each))) {
+    const isExpired = (copy: BackupCopy): boolean =>
+      volumes.includes(copy) || (this.#ports.plant === 'pruneWholeBackups' && copy.backup !== newest);
+    for (const copy of listed.filter(isExpired)) {
       await confirm();
       await this.#operate(access, () => {
         this.#copies = this.#copies.filter((each) => each !== copy);
@@ -270,6 +269,7 @@ export class SimBackups {
         }
       });
     }
+    return [];
   }
 
   /** Runs `effect` after a delay. An operation that has begun completes although its signal aborts. */

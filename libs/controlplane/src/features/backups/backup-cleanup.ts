@@ -13,9 +13,9 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import { type UpdateContext, leaderContext } from '../../consensus/state/state-access.ts';
-import type { PruneRequest } from './backup-destination.ts';
+import type { PruneRequest } from './archive/archive-prune.ts';
 import type { JobContext } from './backup-operator.ts';
-import { backupEvent, isRecovering, type BackupOperation } from './backup-ports.ts';
+import { backupEvent, isRecovering, recordsIn, type BackupOperation } from './backup-ports.ts';
 import { amendBackup, changeRecords, findBackup, recordOf, resultsIn } from './backup-records.ts';
 
 const REPORTED_MAX = 100;
@@ -37,19 +37,17 @@ export async function applyRetention(
   for (const result of remaining) {
     await markShrinkages(operation, result, plan);
   }
-  const kept = new Set([...volumes, ...images]);
-  const dropped = [...contents.volumes, ...contents.images].filter((copy) => !kept.has(copy));
   const stored = backupNamesIn(contents);
-  await deleteFiles(operation, {
-    backups: remaining.map(({ name }) => name).filter((name) => !trim.includes(name)),
+  const unexplained = await deleteFiles(operation, {
     volumes,
     images,
-    remove: [...remove, ...[...contents.statuses.keys()].filter((name) => !stored.has(name))],
-    affected: [...remove, ...dropped.map(({ backup }) => backup)],
+    expiredBackups: [...remove, ...[...contents.statuses.keys()].filter((name) => !stored.has(name))],
   });
+  const deleted = new Set([...volumes, ...images]);
+  const kept = [...contents.volumes, ...contents.images].filter((copy) => !deleted.has(copy));
   for (const result of remaining.filter(({ name }) => trim.includes(name))) {
-    if (!isDeepEqual(trimmed(result, plan), result)) {
-      await amendBackup(operation, result.name, (current) => trimmed(current, plan));
+    if (!isDeepEqual(trimmed(result, kept), result)) {
+      await amendBackup(operation, result.name, (current) => trimmed(current, kept));
     }
   }
   if (remove.length > 0) {
@@ -57,6 +55,11 @@ export async function applyRetention(
       backupEvent('backup.expired', name, `Retention deleted backup ${name} from ${place}`),
     );
     await changeRecords(operation, { forget: remove }, leaderContext(ports, events.slice(-REPORTED_MAX)));
+  }
+  if (unexplained.length > 0) {
+    throw precondition(
+      `the listing lacks the backups of these files, so the data of their volumes was kept: ${unexplained.slice(0, 10).join(', ')}. If you deleted those backups by hand, delete these files too`,
+    );
   }
   return remove.slice(-REPORTED_MAX);
 }
@@ -90,11 +93,10 @@ async function markShrinkages(
 }
 
 /** The damage of a deleted copy goes with it. */
-function trimmed(result: BackupResult, plan: RetentionPlan): BackupResult {
-  const copies: readonly { backup: string; node?: string; name: string }[] = [
-    ...plan.volumes,
-    ...plan.images,
-  ];
+function trimmed(
+  result: BackupResult,
+  copies: readonly { backup: string; node?: string; name: string }[],
+): BackupResult {
   const remains = (part: { node?: string; name: string }): boolean =>
     copies.some(
       ({ backup, node, name }) => backup === result.name && node === part.node && name === part.name,
@@ -135,11 +137,9 @@ export async function removeBackup(
     rev = await job.operator.run(place, job, async (operation) => {
       const contents = await listForRemoval(operation, name, force);
       await deleteFiles(operation, {
-        backups: [...backupNamesIn(contents)].filter((each) => each !== name),
-        volumes: contents.volumes.filter(({ backup }) => backup !== name),
-        images: contents.images.filter(({ backup }) => backup !== name),
-        remove: [name],
-        affected: [name],
+        volumes: contents.volumes.filter(({ backup }) => backup === name),
+        images: contents.images.filter(({ backup }) => backup === name),
+        expiredBackups: [name],
       });
       return changeRecords(operation, { forget: [name] }, place === places[0] ? context : undefined);
     });
@@ -157,7 +157,7 @@ async function listForRemoval(
   ports.view((tx) => {
     assertDeletable(tx, operation, [name]);
   });
-  const contents = await destination.list();
+  const contents = await destination.list(ports.view((tx) => recordsIn(tx, operation.place)));
   const record = recordOf(operation, name);
   if (!force && !backupNamesIn(contents).has(name) && record?.nodeId !== ports.nodeId) {
     throw precondition(
@@ -171,17 +171,14 @@ async function listForRemoval(
   return contents;
 }
 
-interface Deletion extends Omit<PruneRequest, 'confirm'> {
-  /** State files to delete. */
-  readonly remove: readonly string[];
-  /** All backups that lose something. */
-  readonly affected: readonly string[];
-}
-
 /** Files go before records. Otherwise a crash could leave a damaged copy without the record that marks it. */
-async function deleteFiles(operation: BackupOperation, deletion: Deletion): Promise<void> {
+async function deleteFiles(
+  operation: BackupOperation,
+  deletion: Required<Omit<PruneRequest, 'confirm'>>,
+): Promise<readonly string[]> {
   const { ports, destination, signal } = operation;
-  const { remove, affected, ...kept } = deletion;
+  const { volumes, images, expiredBackups } = deletion;
+  const affected = [...expiredBackups, ...[...volumes, ...images].map(({ backup }) => backup)];
   const confirm = async (): Promise<void> => {
     signal.throwIfAborted();
     await ports.confirmLeadership();
@@ -190,11 +187,12 @@ async function deleteFiles(operation: BackupOperation, deletion: Deletion): Prom
       assertDeletable(tx, operation, affected);
     });
   };
-  await destination.prune({ ...kept, confirm });
-  for (const name of remove) {
+  const unexplained = await destination.prune({ ...deletion, confirm });
+  for (const name of expiredBackups) {
     await confirm();
     await destination.removeState(name);
   }
+  return unexplained;
 }
 
 function assertDeletable(tx: ReadTx, { plan }: BackupOperation, names: readonly string[]): void {

@@ -5,15 +5,11 @@ import type {
   SavedVolume,
   SkippedVolume,
 } from '@skep/model';
-import type {
-  BackupDamage,
-  BackupStatus,
-  DestinationContents,
-  StoredImageCopy,
-  StoredVolumeCopy,
-} from '@skep/orchestrator';
+import type { BackupDamage, BackupStatus, DestinationContents } from '@skep/orchestrator';
 
 import type { CopyId } from './archive/archive-names.ts';
+import type { PruneRequest } from './archive/archive-prune.ts';
+import type { KnownBackup } from './archive/stored-backups.ts';
 import type { VolumeSelection } from './archive/volume-selection.ts';
 
 /** A state file that was read from the destination, decrypted and loaded. */
@@ -31,16 +27,6 @@ export interface VerifiedState {
 export interface ImageToSave {
   readonly name: string;
   readonly nodeIds: readonly string[];
-}
-
-export interface PruneRequest {
-  /** Backups that remain complete, including parts that are too damaged to be listed. */
-  readonly backups: readonly string[];
-  /** All copies that remain. The others are deleted. */
-  readonly volumes: readonly StoredVolumeCopy[];
-  readonly images: readonly StoredImageCopy[];
-  /** Called before files are deleted. It rejects if they must stay. */
-  readonly confirm: () => Promise<void>;
 }
 
 /** All I/O of the backup loop, for one operation. The simulator has a fake of it. Methods throw SwarmError. */
@@ -66,7 +52,8 @@ export interface BackupDestination {
   ): Promise<readonly SavedImage[]>;
   /** Copies the files of a backup from another destination, and verifies them. */
   copyFrom(source: BackupDestinationSpec, backup: string): Promise<void>;
-  list(): Promise<DestinationContents>;
+  /** Fails if the listing lacks an existing file of a `known` backup. */
+  list(known?: readonly KnownBackup[]): Promise<DestinationContents>;
   readStatus(backup: string): Promise<BackupStatus | undefined>;
   writeStatus(status: BackupStatus): Promise<void>;
   /** The copies, in any backup, that need a file. */
@@ -83,7 +70,8 @@ export interface BackupDestination {
   ): Promise<BackupDamage[]>;
   /** Loads the images of a backup on a node. */
   restoreImages(backup: string, nodeId: string): Promise<void>;
-  prune(request: PruneRequest): Promise<void>;
+  /** Returns the files of unlisted backups, which kept it from deleting packs. */
+  prune(request: PruneRequest): Promise<readonly string[]>;
   /** Deletes the state file and then the status. */
   removeState(backup: string): Promise<void>;
 }

@@ -146,7 +146,8 @@ class World extends MemoryState {
       prune: async ({ volumes, confirm }) => {
         this.onPrune();
         await confirm();
-        files.volumes = [...volumes];
+        files.volumes = files.volumes.filter((copy) => !volumes.includes(copy));
+        return [];
       },
       removeState: (backup) => {
         files.statuses.delete(backup);

@@ -94,7 +94,7 @@ export async function markDamage(
 /** Updates the record and the status file of each stored backup, and adds those that are absent. */
 export async function reconcileRecords(operation: BackupOperation): Promise<DestinationContents> {
   const { ports, plan, place, destination } = operation;
-  const contents = await destination.list();
+  const contents = await destination.list(ports.view((tx) => recordsIn(tx, place)));
   const records = new Map(
     ports.view((tx) => recordsIn(tx, place)).map((each) => [each.name, backupResultOf(each)]),
   );

@@ -160,7 +160,9 @@ export class ClusterBackups implements LeaderDuty {
       this.#listingLocks.run(key, async () => {
         await Promise.resolve();
         this.#listings.delete(key);
-        return this.#open(spec, options, (destination) => destination.list());
+        return this.#open(spec, options, (destination) =>
+          destination.list(this.#ports.view((tx) => recordsIn(tx, formatBackupDestination(spec)))),
+        );
       });
     this.#listings.set(key, contents);
     return contents;

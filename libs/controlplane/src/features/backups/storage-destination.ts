@@ -2,22 +2,28 @@ import { createHash } from 'node:crypto';
 
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { BackupDestinationSpec, SavedHistory, SavedImage } from '@skep/model';
-import { isOwnBackup, type BackupDamage, type BackupStatus } from '@skep/orchestrator';
+import type { BackupDamage, BackupStatus } from '@skep/orchestrator';
 
 import type { NodeVolumes } from '../../cluster/broker/node-volumes.ts';
 import type { ReadsState } from '../../consensus/state/state-access.ts';
-import { copiesUsing, copyKey } from './archive/archive-catalog.ts';
+import { copiesUsing } from './archive/archive-catalog.ts';
 import { headerOf } from './archive/archive-files.ts';
 import type { CopyId } from './archive/archive-names.ts';
+import { prune, type PruneRequest } from './archive/archive-prune.ts';
 import { replicate } from './archive/replicate.ts';
-import { listContents, readStatus, statusFileName, type ArchiveContents } from './archive/stored-backups.ts';
+import {
+  listContents,
+  readStatus,
+  statusFileName,
+  type ArchiveContents,
+  type KnownBackup,
+} from './archive/stored-backups.ts';
 import { VolumeArchive } from './archive/volume-archive.ts';
 import type { VolumeSelection } from './archive/volume-selection.ts';
 import type {
   BackupDestination,
   DestinationAccess,
   ImageToSave,
-  PruneRequest,
   VerifiedState,
 } from './backup-destination.ts';
 import type { BackupStorage } from './backup-storage.ts';
@@ -51,6 +57,8 @@ export class StorageDestination implements BackupDestination {
   readonly #host: BackupHostPorts;
   readonly #access: DestinationAccess;
   readonly #storage: BackupStorage;
+  /** The file names of the last {@link list}. */
+  #listing: readonly string[] = [];
 
   constructor(source: BackupSource, host: BackupHostPorts, access: DestinationAccess) {
     this.#source = source;
@@ -90,8 +98,10 @@ export class StorageDestination implements BackupDestination {
     return replicate(source.archive.files, this.archive.files, backup);
   }
 
-  list(): Promise<ArchiveContents> {
-    return listContents(this.archive.files);
+  async list(known?: readonly KnownBackup[]): Promise<ArchiveContents> {
+    const { listing, ...contents } = await listContents(this.archive.files, known);
+    this.#listing = listing;
+    return contents;
   }
 
   readStatus(backup: string): Promise<BackupStatus | undefined> {
@@ -140,17 +150,10 @@ export class StorageDestination implements BackupDestination {
     }
   }
 
-  prune({ backups, volumes, images, confirm }: PruneRequest): Promise<void> {
-    const complete = new Set(backups);
-    const kept = new Set(volumes.map(copyKey));
-    const withImages = new Set(images.map(({ backup }) => backup));
-    const staysComplete = (backup: string): boolean =>
-      complete.has(backup) || !isOwnBackup(this.#source.clusterId, backup);
-    return this.archive.prune({
-      keep: (copy) => staysComplete(copy.backup) || kept.has(copyKey(copy)),
-      keepImages: (backup) => staysComplete(backup) || withImages.has(backup),
-      confirm,
-    });
+  async prune(request: PruneRequest): Promise<readonly string[]> {
+    const { files } = this.archive;
+    // A head that either listing has keeps its packs.
+    return prune(files, [...new Set([...this.#listing, ...(await files.list())])], request);
   }
 
   async removeState(backup: string): Promise<void> {

@@ -56,6 +56,9 @@ export class StoredCluster {
     name = this.names[0] ?? '',
   ): Promise<{ readonly name: string; readonly file: Uint8Array; readonly warnings: string[] }> {
     const [newest = name] = this.names;
+    // A status without its state file is either an interrupted backup or a gap in the listing.
+    const later = this.#listing.flatMap((each) => /^(.+\.backup)\.status$/.exec(each)?.[1] ?? []);
+    await this.#files.assertAbsent(name === newest ? later.filter((each) => each > newest) : []);
     const file = await this.#openState(name);
     const [backup] = await this.backups(name);
     const warnings = [

@@ -26,13 +26,6 @@ export interface ArchivedVolume {
   format: 'chunks' | 'tar';
 }
 
-export interface PruneOptions {
-  keep(copy: ArchivedVolume): boolean;
-  keepImages(backup: string): boolean;
-  /** Rejects unless this manager is still the leader. */
-  confirm(): Promise<void>;
-}
-
 /** All copies, oldest first. One with a missing file or an unreadable head is damaged. */
 export async function listVolumes(files: ArchiveFiles, names?: readonly string[]): Promise<ArchivedVolume[]> {
   const listing = names ?? (await files.list());
@@ -83,6 +76,7 @@ async function readHeads(
     try {
       const head = await files.peekHead(file);
       const missing = dataFilesOf(files.clusterId, head).find((needed) => !present.has(needed));
+      await files.assertAbsent(missing === undefined ? [] : [missing]);
       const copy = archivedVolume(head);
       copies.push(missing === undefined ? copy : damagedCopy(copy, `${missing} is missing`));
     } catch (error) {
@@ -134,44 +128,4 @@ function archivedVolume({
     sizeBytes,
     format: 'chunks',
   });
-}
-
-/** Mark and sweep. Heads are deleted before packs, so an interrupted prune leaves no head without its data. */
-export async function prune(files: ArchiveFiles, options: PruneOptions): Promise<void> {
-  const listing = await files.list();
-  const expired: string[] = [];
-  const referenced = new Set<string>();
-  const unreadableScopes = new Set<string>();
-  for (const { file, scope, kind, backup, node, name } of headNames(listing)) {
-    const isKept = (copy: ArchivedVolume): boolean =>
-      kind === 'image' ? options.keepImages(backup) : options.keep(copy);
-    const result = await files.peekHead(file).then(
-      (head) => ({ head }),
-      (error: unknown) => ({ error }),
-    );
-    if ('error' in result) {
-      unreadableScopes.add(scope);
-      // A damaged head expires with its backup. Otherwise it would protect the packs of its volume forever.
-      if (isDataLoss(result.error) && !isKept({ backup, node, name, format: 'chunks' })) {
-        expired.push(file);
-      }
-    } else if (isKept(archivedVolume(result.head))) {
-      dataFilesOf(files.clusterId, result.head).forEach((needed) => referenced.add(needed));
-    } else {
-      expired.push(file);
-    }
-  }
-  const tarPieces = tarCopies(listing)
-    .filter(({ copy }) => !options.keep({ ...copy, format: 'tar' }))
-    .flatMap(({ pieces }) => pieces.toReversed());
-  const unreferenced = listing.filter((file) => {
-    const scope = scopeOfDataFile(files.clusterId, file);
-    return scope !== undefined && !unreadableScopes.has(scope) && !referenced.has(file);
-  });
-  files.throwIfAborted();
-  await options.confirm();
-  for (const file of [...expired, ...tarPieces, ...unreferenced]) {
-    await files.remove(file);
-    files.report(file, 0);
-  }
 }

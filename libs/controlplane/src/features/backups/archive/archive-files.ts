@@ -74,6 +74,25 @@ export class ArchiveFiles {
     return this.#options.storage.read(name);
   }
 
+  /** Reads the files that a listing lacked. @throws SwarmError `unavailable` if one exists. See {@link isShortListing}. */
+  async assertAbsent(names: Iterable<string>): Promise<void> {
+    for (const name of names) {
+      try {
+        await this.read(name);
+      } catch (error) {
+        if (isSwarmError(error, 'not_found')) {
+          continue;
+        }
+        throw error;
+      }
+      throw new SwarmError(
+        'unavailable',
+        `the listing of the backup destination is incomplete: it lacks ${name}, which exists; try again, or check the server`,
+        { details: { isShortListing: true } },
+      );
+    }
+  }
+
   async remove(name: string): Promise<void> {
     this.throwIfAborted();
     await this.#options.storage.remove(name);
@@ -151,6 +170,10 @@ export class ArchiveFiles {
     }
     return archive;
   }
+}
+
+export function isShortListing(error: unknown): boolean {
+  return isSwarmError(error) && error.details['isShortListing'] === true;
 }
 
 /** Whether an error means that a file is missing or damaged, as opposed to an unreachable destination. */

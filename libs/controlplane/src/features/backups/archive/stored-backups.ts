@@ -13,10 +13,12 @@ import {
 import type { BackupStorage } from '../backup-storage.ts';
 import { BackupKey } from '../format/backup-file.ts';
 import { copyKey, damagedCopy, listImages, listVolumes, type ArchivedVolume } from './archive-catalog.ts';
-import { ArchiveFiles } from './archive-files.ts';
-import { nameSegment } from './archive-names.ts';
+import { ArchiveFiles, isShortListing } from './archive-files.ts';
+import { headFileName, nameSegment } from './archive-names.ts';
 
 const STATUS_SUFFIX = '.status';
+/** A backup in progress adds files during a listing: first its state file, and then its heads. */
+const LISTING_ATTEMPTS = 3;
 
 const StatusFile = BackupRecord.omit({
   id: true,
@@ -49,9 +51,43 @@ export interface ArchiveContents extends DestinationContents {
   readonly volumes: readonly ArchivedVolume[];
 }
 
-export async function listContents(files: ArchiveFiles): Promise<ArchiveContents> {
+/** A backup that a record or a status describes. */
+export type KnownBackup = Pick<BackupStatus, 'name' | 'volumes' | 'images'>;
+
+/**
+ * Describes a destination. A file counts as missing only after a read has confirmed it.
+ * @throws SwarmError `unavailable` if the listing lacks a file of a known backup, a status or a head, although it exists.
+ */
+export async function listContents(
+  files: ArchiveFiles,
+  known: readonly KnownBackup[] = [],
+): Promise<ArchiveContents & { readonly listing: readonly string[] }> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const listing = await files.list();
+      return { ...(await describeListing(files, listing, known)), listing };
+    } catch (error) {
+      if (!isShortListing(error) || attempt === LISTING_ATTEMPTS) {
+        throw error;
+      }
+    }
+  }
+}
+
+function filesOf({ name: backup, volumes = [], images = [] }: KnownBackup): string[] {
+  const heads = [
+    ...volumes.map((each) => ({ ...each, backup, kind: 'volume' as const })),
+    ...images.map((each) => ({ ...each, backup, kind: 'image' as const, node: '' })),
+  ].filter(({ error, errorCode }) => error === undefined || errorCode === 'damaged');
+  return [backup, statusFileName(backup), ...heads.map(headFileName)];
+}
+
+async function describeListing(
+  files: ArchiveFiles,
+  listing: readonly string[],
+  known: readonly KnownBackup[],
+): Promise<ArchiveContents> {
   const isOwn = (backup: string): boolean => isOwnBackup(files.clusterId, backup);
-  const listing = await files.list();
   const statuses = new Map<string, BackupStatus>();
   for (const file of listing.filter((each) => each.endsWith(STATUS_SUFFIX))) {
     const status = await readStatus(files, file.slice(0, -STATUS_SUFFIX.length));
@@ -59,6 +95,9 @@ export async function listContents(files: ArchiveFiles): Promise<ArchiveContents
       statuses.set(status.name, status);
     }
   }
+  const listed = new Set(listing);
+  const expected = new Set([...known, ...statuses.values()].flatMap(filesOf));
+  await files.assertAbsent([...expected].filter((file) => !listed.has(file)));
   // An unreadable head has only the shortened names in its file name.
   const identify = (copy: ArchivedVolume): ArchivedVolume => {
     const saved = copy.isDamaged === true ? statuses.get(copy.backup)?.volumes : undefined;

@@ -15,7 +15,6 @@ import { digestOf, entryOf, treeOf, type FakeTree } from './testing/fake-node.ts
 const DIRECTORY = { mode: 0o040755 };
 const TARGET = { nodeId: 'n1', transferId: 't1', volume: 'restored' };
 const LARGE = { timeout: testSize({ gate: 30_000, soak: 600_000 }) };
-const confirm = (): Promise<void> => Promise.resolve();
 
 function withVolume(tree: FakeTree): ArchiveFixture {
   const fixture = new ArchiveFixture();
@@ -154,7 +153,7 @@ describe('saving and restoring', () => {
     fixture.node.volumes.set('other', tree);
     fixture.node.addContainer('c1', ['data', 'other']);
     await fixture.save(2);
-    await fixture.archive.prune({ keep: ({ name }) => name === 'other', keepImages: () => true, confirm });
+    await fixture.prune([1], { volumes: [{ backup: backupOf(2), node: 'h1', name: 'data' }] });
     expect(await fixture.restore(2, 'other')).toEqual(digestOf(tree));
   });
 
@@ -270,12 +269,6 @@ describe('failures', () => {
 });
 
 describe('prune', () => {
-  const keepDay = (day: number) => ({
-    keep: ({ backup }: { backup: string }) => backup === backupOf(day),
-    keepImages: (backup: string) => backup === backupOf(day),
-    confirm,
-  });
-
   test('keeps shared packs, and frees a pack once it is mostly unused', async () => {
     const fixture = withVolume(treeOf({ big: randomBytes(400_000), small: Buffer.from('stays') }));
     const { storage, archive } = fixture;
@@ -284,13 +277,13 @@ describe('prune', () => {
     const tree = treeOf({ small: Buffer.from('stays') });
     fixture.node.volumes.set('data', tree);
     await fixture.save(2);
-    await archive.prune(keepDay(2));
+    await fixture.prune([1]);
     expect(await listVolumes(archive.files)).toMatchObject([{ backup: backupOf(2) }]);
     expect(await fixture.restore(2)).toEqual(digestOf(tree));
     expect(storedBytes()).toBeGreaterThan(400_000);
 
     await fixture.save(3);
-    await archive.prune(keepDay(3));
+    await fixture.prune([2]);
     expect(await fixture.restore(3)).toEqual(digestOf(tree));
     expect(storedBytes()).toBeLessThan(2_000);
   });
@@ -301,11 +294,11 @@ describe('prune', () => {
     const foreign = [backupOf(1), `skep-c2-volume~data~${'0'.repeat(24)}.pack`];
     foreign.forEach((name) => storage.files.set(name, Buffer.from('x')));
     const notLeader = (): Promise<void> => Promise.reject(new Error('not the leader'));
-    await expect(archive.prune({ ...keepDay(9), confirm: notLeader })).rejects.toThrow('not the leader');
+    await expect(fixture.prune([1, 2], { confirm: notLeader })).rejects.toThrow('not the leader');
     expect(storage.files.size).toBe(4);
 
     fixture.node.volumes.set('data', treeOf({ file: Buffer.from('hello') }));
-    await archive.prune({ ...keepDay(9), confirm: async () => void (await fixture.save(2)) });
+    await fixture.prune([1, 2], { confirm: async () => void (await fixture.save(2)) });
     expect(await listVolumes(archive.files)).toMatchObject([{ backup: backupOf(2) }]);
     expect([...storage.files.keys()].slice(0, -3)).toEqual(foreign);
   });
@@ -315,12 +308,12 @@ describe('prune', () => {
     const { storage, archive } = fixture;
     await fixture.save(1);
     storage.damage(storage.named('.head')[0] ?? '');
-    await archive.prune(keepDay(1));
+    await fixture.prune([]);
     expect(storage.files.size).toBe(3);
     expect(await listVolumes(archive.files)).toMatchObject([{ isDamaged: true }]);
-    await archive.prune(keepDay(2));
-    await archive.prune(keepDay(2));
-    expect(storage.files.size).toBe(0);
+    await fixture.saveState(1);
+    await fixture.prune([1]);
+    expect([...storage.files.keys()]).toEqual([backupOf(1)]);
   });
 
   test('images are deduplicated, restored and pruned', async () => {
@@ -339,7 +332,7 @@ describe('prune', () => {
     expect(images).toMatchObject([{ name, sizeBytes: tar.length }, { error: 'h1: no such image' }]);
     expect(images[0]?.uploadedBytes).toBeLessThan(2_000);
 
-    await archive.prune(keepDay(2));
+    await fixture.prune([1]);
     await archive.check(backupOf(2), { images });
     expect(await listVolumes(archive.files)).toEqual([]);
     expect(await listImages(archive.files, await archive.files.list())).toEqual([

@@ -6,7 +6,7 @@ import { encodeTreeRecord, type TreeRecord } from '@skep/wire';
 import type { NodeVolumes } from '../../../cluster/broker/node-volumes.ts';
 import type { ReadsState } from '../../../consensus/state/state-access.ts';
 import { BackupKey } from '../format/backup-file.ts';
-import { prune, type ArchivedVolume, type PruneOptions } from './archive-catalog.ts';
+import type { ArchivedVolume } from './archive-catalog.ts';
 import { ArchiveFiles, type ArchiveFilesOptions, type BackupStamp } from './archive-files.ts';
 import { describeCopy, headNames, type CopyId } from './archive-names.ts';
 import { CopyReader } from './copy-reader.ts';
@@ -131,14 +131,6 @@ export class VolumeArchive {
       throw errors[0];
     }
     return restored.sort();
-  }
-
-  /**
-   * Deletes the volume copies and images that are not kept, and then all unreferenced packs. It lists the destination
-   * before it calls `confirm` and deletes only from that listing, so it cannot delete what a later leader writes.
-   */
-  prune(options: PruneOptions): Promise<void> {
-    return prune(this.#ports.files, options);
   }
 
   async #checkCopy(copy: CopyId, sizeBytes: number | undefined): Promise<void> {

@@ -10,6 +10,7 @@ import type { BackupBucket } from '@skep/model';
 
 import { isMetadataAddress, lookUpStorage } from '../../../transport/metadata-address.ts';
 import type { BackupStorage } from '../backup-storage.ts';
+import { listAllKeys } from './s3-listing.ts';
 import { ATTEMPTS_MAX, isTransientError, isTransientResponse, retryDelayMs } from './s3-retry.ts';
 import { signedHeaders } from './s3-signature.ts';
 
@@ -69,27 +70,17 @@ export class S3Storage implements BackupStorage {
   }
 
   async list(prefix: string): Promise<string[]> {
-    const names: string[] = [];
-    const keyPrefix = this.#keyOf('');
-    for (;;) {
-      const last = names.at(-1);
-      // Paginates with the last key, because a continuation token would need XML parsing.
+    const keys = await listAllKeys(this.#describe(), async (token) => {
       const query = {
+        ...(token === undefined ? {} : { 'continuation-token': token }),
         'list-type': '2',
-        prefix: keyPrefix + prefix,
-        ...(last === undefined ? {} : { 'start-after': keyPrefix + last }),
+        prefix: this.#keyOf(prefix),
       };
       const response = await this.#request({ method: 'GET', query });
       this.#assertOk(response, 'list');
-      const text = response.body.toString();
-      const found = [...text.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, key = '']) =>
-        key.slice(keyPrefix.length),
-      );
-      names.push(...found);
-      if (found.length === 0 || !/<IsTruncated>true</.test(text)) {
-        return names;
-      }
-    }
+      return response.body.toString();
+    });
+    return keys.map((key) => key.slice(this.#keyOf('').length));
   }
 
   async remove(name: string): Promise<void> {

@@ -5,6 +5,8 @@ import { findByScan } from '@skep/store/testing';
 
 import { nodeVolumes } from '../../../../cluster/broker/node-volumes.ts';
 import type { BackupStorage } from '../../backup-storage.ts';
+import { encryptBackup } from '../../format/backup-file.ts';
+import { prune, type PruneRequest } from '../archive-prune.ts';
 import { VolumeArchive } from '../volume-archive.ts';
 import type { VolumeSelection } from '../volume-selection.ts';
 import { FakeNode, digestOf } from './fake-node.ts';
@@ -107,6 +109,20 @@ export class ArchiveFixture {
     scope: Omit<VolumeSelection, 'volumes'> = {},
   ): ReturnType<VolumeArchive['saveVolumes']> {
     return this.archive.saveVolumes(backupOf(day), { volumes, ...scope }, STAMP);
+  }
+
+  /** Writes an empty state file. */
+  async saveState(day: number, stamp = STAMP): Promise<void> {
+    const file = await encryptBackup(new Uint8Array(), { clusterId: 'c1', ...stamp }, this.archive.files.key);
+    this.storage.files.set(backupOf(day), file);
+  }
+
+  /** Deletes all copies of these days. */
+  async prune(days: readonly number[], request: Partial<PruneRequest> = {}): Promise<string[]> {
+    const { files } = this.archive;
+    const confirm = (): Promise<void> => Promise.resolve();
+    const expiredBackups = days.map(backupOf);
+    return prune(files, await files.list(), { volumes: [], images: [], expiredBackups, confirm, ...request });
   }
 
   /** Returns the digest of the restored tree. */
