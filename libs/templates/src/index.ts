@@ -5,6 +5,7 @@ import { gitea, n8n, nextcloud, vaultwarden } from './applications/teams.ts';
 import { caddy, matomo, website, wordpress } from './applications/web.ts';
 import type { Template } from './template.ts';
 
+export { earlierData } from './earlier-data.ts';
 export { DOMAIN_VARIABLE, isValidDomain, selectVariant, variantSources } from './variants.ts';
 export {
   UNCHANGED_SECRET,

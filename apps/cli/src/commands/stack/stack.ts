@@ -71,7 +71,7 @@ export function registerStack(program: Command): void {
   });
   stack
     .command('rm <stack...>')
-    .description('remove stacks and keep their volumes')
+    .description('remove stacks and keep their volumes, with the generated secrets that these need')
     .examples('swarm stack rm shop')
     .waitOptions('for the tasks to stop')
     .handle<WaitFlags>(async ({ connection, options, args }) => {

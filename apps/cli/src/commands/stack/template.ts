@@ -7,10 +7,13 @@ import { isCancel, password as promptPassword, text as promptText } from '@clack
 
 import { parseStack } from '@skep/compose';
 import { removeTreeSync } from '@skep/io/fs';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, isSwarmError } from '@skep/kernel';
 import {
   DOMAIN_VARIABLE,
+  UNCHANGED_SECRET,
   defaultValues,
+  earlierData,
+  isGenerated,
   defaultDataNode,
   isValidDomain,
   missingParameters,
@@ -21,6 +24,7 @@ import {
 
 import type { Connection } from '../../connection/connection.ts';
 import { sanitizeLine } from '../../terminal/sanitize.ts';
+import { readPlacements } from '../volume/placements.ts';
 import { variablesFromFlags, type FileOptions, type StackInput } from './input.ts';
 import { resolveTemplate } from './template-catalog.ts';
 
@@ -55,11 +59,15 @@ export async function readTemplate(
   const template = await resolveTemplate(() => connection, options.template);
   const [nodes, stacks] = [await client.call('listNodes', {}), await client.call('listStacks', {})];
   const exists = stacks.items.some(({ name }) => name === stack);
+  const flags = variablesFromFlags(options);
   const current = exists
     ? ((await client.call('getStackSource', { params: { stack } })).variables ?? {})
-    : {};
+    : await keptSecrets(
+        connection,
+        stack,
+        template.questions.filter((each) => isGenerated(each) && !(each.name in flags)),
+      );
   const defaults = defaultValues(template, { node: defaultDataNode(nodes.items), randomBytes });
-  const flags = variablesFromFlags(options);
   const prompted =
     process.stdin.isTTY && !exists ? await promptParameters(domainToPrompt(template, flags)) : {};
   const values = mergeParameters(template, { defaults, current, flags: { ...flags, ...prompted } });
@@ -70,6 +78,37 @@ export async function readTemplate(
     .map(({ name, ask }) => `${ask.en}: ${variables[name] ?? ''}`);
   const builds = templateBuilds(variant, { name: stack, variables, isBuilding: options.build !== false });
   return { source: variant.source, variables, files: {}, warnings: [], ...builds, generatedPasswords };
+}
+
+/**
+ * Returns the values that keep the secrets of a removed stack whose volumes remain.
+ * @throws SwarmError `failed_precondition` if only the volumes remain.
+ */
+async function keptSecrets(
+  { client }: Connection,
+  stack: string,
+  generated: readonly TemplateParameter[],
+): Promise<Values> {
+  if (generated.length === 0) {
+    return {};
+  }
+  const ifDenied = (error: unknown): undefined => {
+    if (!isSwarmError(error, 'permission_denied')) {
+      throw error;
+    }
+  };
+  const copies = (await readPlacements(client).catch(ifDenied))?.items;
+  const secrets = await client.call('listSecrets', { query: { stack } }).catch(ifDenied);
+  const hasSecrets = (secrets?.items.length ?? 0) > 0;
+  const { keepsSecrets, lockedVolumes } = earlierData(stack, { copies, hasSecrets });
+  if (lockedVolumes.length > 0) {
+    const flags = generated.map(({ name }) => `-e ${name}=...`).join(' ');
+    throw new SwarmError(
+      'failed_precondition',
+      `an earlier stack ${stack} left data in ${lockedVolumes.join(', ')}, which new passwords would not open; pass the old values with ${flags}, remove the volumes with "swarm volume rm", or choose another name`,
+    );
+  }
+  return keepsSecrets ? Object.fromEntries(generated.map(({ name }) => [name, UNCHANGED_SECRET])) : {};
 }
 
 /** Returns the builds of a template. Their context is empty, so that no local file is sent to a node. */

@@ -5,11 +5,13 @@ import { useCallback, useLayoutEffect, useState } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
 import { qualifiedName } from '@skep/model/project-names';
+import { STACK_LABEL } from '@skep/model/stack-label';
 import {
   DOMAIN_VARIABLE,
   UNCHANGED_SECRET,
   defaultDataNode,
   defaultValues,
+  earlierData,
   isGenerated,
   isValidDomain,
   missingParameters,
@@ -21,6 +23,7 @@ import {
 import { call } from '../../../api/call.ts';
 import { useProjectSelection } from '../../../api/project.ts';
 import { currentData, useQuery } from '../../../api/use-request.ts';
+import { usePlacements } from '../../../api/use-volumes.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import type { Draft } from '../../../edit/drafts/use-draft.ts';
 import { carryEdits } from '../../../edit/files/carry-edits.ts';
@@ -98,13 +101,18 @@ function useTemplateVariables({ template, draft: { set }, value }: TemplateFormP
   const stack = qualifiedName(useProjectSelection().selected, value.name.trim());
   const exists = useRows('stacks').some(({ name }) => name === stack);
   const generated = template.questions.filter(isGenerated);
+  const placements = usePlacements();
+  const hasSecrets = useRows('secrets').some(({ spec }) => spec.labels?.[STACK_LABEL] === stack);
+  const earlier = earlierData(stack, { copies: placements.data?.items, hasSecrets });
+  const keepsSecrets = exists || earlier.keepsSecrets;
+  const lockedVolumes = exists || generated.length === 0 ? [] : earlier.lockedVolumes;
   const passwords = generated.filter(({ kind }) => kind === 'password');
   const stored = currentData(
     useQuery(exists ? stack : undefined, (signal) => call('getStackSource', { params: { stack }, signal })),
   );
   // A stack lacks the secrets that its template has gained since the last deploy.
   const kept = generated.filter(
-    ({ name }) => exists && (stored === undefined || name in (stored.variables ?? {})),
+    ({ name }) => keepsSecrets && (stored === undefined || name in (stored.variables ?? {})),
   );
   // The restored passwords count as defaults, so that discarding the draft does not replace them.
   const [defaults] = useState<Values>(() => {
@@ -133,20 +141,32 @@ function useTemplateVariables({ template, draft: { set }, value }: TemplateFormP
     ),
     ...pick(values, passwords),
   });
-  return { variables, exists, kept, passwords: passwords.filter((each) => !kept.includes(each)), toEntered };
+  return {
+    variables,
+    exists,
+    kept,
+    keepsSecrets,
+    lockedVolumes,
+    passwords: passwords.filter((each) => !kept.includes(each)),
+    toEntered,
+  };
 }
 
 function TemplateForm(props: TemplateFormProps) {
   const { template, draft, value, onDeployed } = props;
   const t = useTranslations('templates');
   const locale = useLocale();
-  const { variables, exists, kept, passwords, toEntered } = useTemplateVariables(props);
+  const { variables, exists, kept, keepsSecrets, lockedVolumes, passwords, toEntered } =
+    useTemplateVariables(props);
   useLeaveGuard(passwords.length > 0);
   /** Number of deploy attempts with missing parameters. */
   const [tries, setTries] = useState(0);
   const variant = selectVariant(template, variables);
   const isComplete =
     missingParameters(variant, variables).length === 0 && isValidDomain(variables[DOMAIN_VARIABLE] ?? '');
+  const locked =
+    lockedVolumes.length === 0 ? undefined : t('dataLocked', { volumes: lockedVolumes.join(', ') });
+  const obstacle = locked ?? (isComplete ? undefined : t('parametersMissing'));
   const isOutdated = !variantSources(template).includes(value.origin);
   const resolveConflict = (source: string) => draft.set({ ...value, source, origin: variant.source });
   const setParameter = (name: string, text: string) => {
@@ -168,7 +188,10 @@ function TemplateForm(props: TemplateFormProps) {
             {t('passwordRegenerated')}
           </Banner>
         ) : null}
-        {exists ? <Banner tone="warn">{t('stackExists', { name: value.name.trim() })}</Banner> : null}
+        {keepsSecrets ? (
+          <Banner tone="warn">{t(exists ? 'stackExists' : 'dataExists', { name: value.name.trim() })}</Banner>
+        ) : null}
+        {locked === undefined ? null : <Banner tone="bad">{locked}</Banner>}
         {value.origin === variant.source ? null : (
           <Banner
             tone="warn"
@@ -187,7 +210,7 @@ function TemplateForm(props: TemplateFormProps) {
       <StackEditor
         value={{ ...value, variables }}
         isNameFixed={false}
-        waitsFor={isComplete ? undefined : { text: t('parametersMissing'), onTry: () => setTries(tries + 1) }}
+        waitsFor={obstacle === undefined ? undefined : { text: obstacle, onTry: () => setTries(tries + 1) }}
         onDeployed={(stack) => {
           const shown = passwords.map(({ name, ask }) => ({
             label: ask[locale],

@@ -55,7 +55,7 @@ export function applyMove(tx: WriteTx, move: StackMove, env: ControlEnv): Deploy
   tx.patch('stackMove', move.id, { phase: 'completed', endedAtMs: tx.nowMs });
   missing.forEach((payload) => stagePayload(tx, payload, env));
   moved.networks.forEach((network) => tx.update('network', network));
-  removeStack(tx, stack);
+  removeStack(tx, stack, new Set());
   const changes = services.map((service) => {
     const change = applyService(tx, service, env);
     for (const login of logins.filter(({ serviceId }) => serviceId === service.original.id)) {

@@ -34,6 +34,7 @@ import { copiesOf } from './stack-copies.ts';
 import { gitOfRevision } from './stack-git.ts';
 import { objectsOfStack, prune, removalOf } from './stack-prune.ts';
 import { currentReleases, nextReleases } from './stack-releases.ts';
+import { secretsKeptWithData } from './stack-secrets.ts';
 import {
   deployService,
   withServiceContext,
@@ -418,17 +419,21 @@ export function putStack(tx: WriteTx, input: PutStackInput, env: ControlEnv): St
 }
 
 /**
- * Removes a stack and all its objects in one entry.
+ * Removes a stack and its objects in one entry. By default it keeps {@link secretsKeptWithData}.
  * @throws SwarmError `not_found` "Nothing found in stack: x" if neither the stack nor any of its objects exists;
  * `failed_precondition` or `invalid_argument` if another service or a standalone container uses one of its objects.
  */
-export function removeStack(tx: WriteTx, name: string): readonly StackChange[] {
+export function removeStack(
+  tx: WriteTx,
+  name: string,
+  keptIds: ReadonlySet<string> = secretsKeptWithData(tx, name),
+): readonly StackChange[] {
   const stack = tx.byName('stack', name);
   // The stack goes first, because its good revisions hold its objects.
   if (stack !== undefined) {
     tx.remove('stack', stack.id, { version: stack.version });
   }
-  const changes = [...prune(tx, name, new Set(), true)];
+  const changes = [...prune(tx, name, keptIds, true)];
   if (stack === undefined && changes.length === 0) {
     throw new SwarmError('not_found', `Nothing found in stack: ${name}`);
   }
@@ -438,5 +443,5 @@ export function removeStack(tx: WriteTx, name: string): readonly StackChange[] {
 /** Removes the next `limit` objects of a stack, services first, and returns them. The stack itself stays. */
 export function removeStackBatch(tx: WriteTx, name: string, limit: number): StackChange[] {
   saveReleases(tx, name, () => undefined);
-  return takeChanges(prune(tx, name, new Set(), true), limit);
+  return takeChanges(prune(tx, name, secretsKeptWithData(tx, name), true), limit);
 }
