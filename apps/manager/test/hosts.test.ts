@@ -386,7 +386,9 @@ test('plans a prune and removes only objects that are still unused', async () =>
     },
   };
   const client = leader.local();
-  const plan = await client.call('planPrune', { query: { node: ['one'] } });
+  const safe = await client.call('planPrune', { query: { node: ['one'] } });
+  expect(safe.items.map(({ kind }) => kind)).toEqual(['container', 'volume']);
+  const plan = await client.call('planPrune', { query: { node: ['one'], keepLocalImages: false } });
   expect(plan.items.map(({ kind, name }) => [kind, name])).toEqual([
     ['container', 'job'],
     ['image', 'job:1'],
@@ -395,7 +397,10 @@ test('plans a prune and removes only objects that are still unused', async () =>
   expect(plan.freesBytes).toBe(7);
   requests = [];
   const items = plan.items.map(({ kind, nodeId, id }) => ({ kind, nodeId, id }));
-  const { items: results } = await client.call('pruneHosts', { body: { items } });
+  const unforced = await client.call('pruneHosts', { body: { items: items.slice(1, 2) } });
+  expect(unforced.items[0]?.error?.message).toContain('no registry has this image');
+  requests = [];
+  const { items: results } = await client.call('pruneHosts', { body: { items, force: true } });
   expect(results.map(({ kind, error }) => [kind, error?.code])).toEqual([
     ['container', undefined],
     ['image', undefined],

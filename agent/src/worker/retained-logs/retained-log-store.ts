@@ -51,6 +51,8 @@ export class RetainedLogStore {
     await writeFile(join(directory, METADATA_FILE), JSON.stringify(metadata), {
       mode: 0o600,
       flag: 'wx',
+      // After a power failure, an empty file would cause the deletion of the logs.
+      flush: true,
     }).catch((error: unknown) => {
       if (!isErrno(error, 'EEXIST')) {
         throw error;

@@ -36,10 +36,16 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
   const c = useTranslations('common');
   const [kinds, setKinds] = useState<readonly Kind[]>([kind]);
   const [withNamed, setWithNamed] = useState(false);
+  const [withLocal, setWithLocal] = useState(false);
   const [results, setResults] = useState<Results>();
   const isNamed = withNamed && kinds.includes('volume');
-  const plan = useQuery(kinds.length === 0 ? undefined : `${kinds.join()} ${String(isNamed)}`, (signal) =>
-    call('planPrune', { query: { kind: [...kinds], ...(isNamed ? { named: true } : {}) }, signal }),
+  const plan = useQuery(
+    kinds.length === 0 ? undefined : `${kinds.join()} ${String(isNamed)} ${String(withLocal)}`,
+    (signal) =>
+      call('planPrune', {
+        query: { kind: [...kinds], keepLocalImages: !withLocal, ...(isNamed ? { named: true } : {}) },
+        signal,
+      }),
   );
   const items = plan.isLoading || kinds.length === 0 ? [] : (plan.data?.items ?? []);
   const forbidden = {
@@ -61,7 +67,10 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
     try {
       for (const batch of toBatches(items)) {
         const response = await call('pruneHosts', {
-          body: { items: batch.map(({ kind: each, nodeId, id }) => ({ kind: each, nodeId, id })) },
+          body: {
+            items: batch.map(({ kind: each, nodeId, id }) => ({ kind: each, nodeId, id })),
+            force: withLocal,
+          },
         });
         done.push(...response.items);
       }
@@ -103,6 +112,14 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
             />
           ))}
         </fieldset>
+        {kinds.includes('image') ? (
+          <Checkbox
+            label={t('localImages')}
+            hint={t('localImagesHint')}
+            checked={withLocal}
+            onChange={setWithLocal}
+          />
+        ) : null}
         {kinds.includes('volume') ? (
           <Checkbox label={t('named')} hint={t('namedHint')} checked={withNamed} onChange={setWithNamed} />
         ) : null}

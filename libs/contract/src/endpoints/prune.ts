@@ -62,7 +62,7 @@ export const pruneEndpoints = {
         .optional(),
       /** Includes named volumes. */
       named: QueryFlag.optional(),
-      /** Excludes tagged images that exist in no registry. */
+      /** Excludes tagged images that exist in no registry. Defaults to true. */
       keepLocalImages: QueryFlag.optional(),
     }),
     response: z.object({
@@ -85,6 +85,8 @@ export const pruneEndpoints = {
         .array(z.strictObject({ kind: Kind, nodeId: z.string().max(64), id: z.string().min(1).max(1024) }))
         .min(1)
         .max(1000),
+      /** Also removes tagged images that exist in no registry, and may be the only copy. */
+      force: z.boolean().optional(),
     }),
     response: z.object({ items: z.array(NodeResult.extend({ kind: Kind, id: z.string() })) }),
     example: { items: [{ kind: 'volume', nodeId: '2hq5xk0v4m1n', id: 'old-data' }] },

@@ -233,3 +233,9 @@ describe('the backup before a volume shrank', () => {
     expect(kept([9, ...Array<number>(370).fill(0)])).toEqual([0, 370]);
   });
 });
+
+test('the only backup is a last copy, even if it is not good', () => {
+  const fields = { 0: hookFailure('exit 1') };
+  expect(lastCopiesIn(nameOf(0), input(1, {}, fields))).toEqual(['the only cluster state']);
+  expect(lastCopiesIn(nameOf(0), input(2, {}, fields))).toEqual([]);
+});

@@ -128,9 +128,10 @@ function groupByData(volumes: readonly StoredVolumeCopy[]): StoredVolumeCopy[][]
 /** Describes what would be lost with a backup. Empty if newer or equally good copies of everything exist. */
 export function lastCopiesIn(backup: string, input: RetentionInput): string[] {
   const last = lastCopies(input);
+  const only = input.backups.length === 1 && input.backups[0] === backup ? ['the only cluster state'] : [];
   const isLost = (copy: StoredImageCopy): boolean => copy.backup === backup && last.has(copy);
   return [
-    ...(newestGoodBackup(input, {}) === backup ? ['the newest good cluster state'] : []),
+    ...(newestGoodBackup(input, {}) === backup ? ['the newest good cluster state'] : only),
     ...input.volumes.filter(isLost).map(({ node, name }) => `the newest copy of volume ${node}/${name}`),
     ...input.images.filter(isLost).map(({ name }) => `the newest copy of image ${name}`),
     ...(recordsByName(input).get(backup)?.keptForShrunk ?? []).map(

@@ -125,7 +125,7 @@ async function prune(connection: Connection, options: PruneOptions): Promise<voi
     }
     await confirmOnTerminal(`Remove ${describeItems(items)}?`);
   }
-  failOn([...(await removeItems(connection, items)), ...skipped]);
+  failOn([...(await removeItems(connection, items, options.all)), ...skipped]);
 }
 
 function planQuery({ node, all, containers, volumes, namedVolumes, logs }: PruneOptions) {
@@ -141,7 +141,11 @@ function planQuery({ node, all, containers, volumes, namedVolumes, logs }: Prune
 }
 
 /** Removes the items of a plan, and returns a message for each failure. */
-async function removeItems({ client }: Connection, planned: readonly PruneItem[]): Promise<string[]> {
+async function removeItems(
+  { client }: Connection,
+  planned: readonly PruneItem[],
+  force: boolean | undefined,
+): Promise<string[]> {
   const ordered = KINDS.flatMap((kind) => planned.filter((item) => item.kind === kind));
   const removed: PruneItem[] = [];
   const failures: string[] = [];
@@ -149,8 +153,8 @@ async function removeItems({ client }: Connection, planned: readonly PruneItem[]
     for (let first = 0; first < ordered.length; first += BATCH_SIZE) {
       const batch = ordered.slice(first, first + BATCH_SIZE);
       const items = batch.map(({ kind, nodeId, id }) => ({ kind, nodeId, id }));
-      for (const { kind, nodeId, id, node, error } of (await client.call('pruneHosts', { body: { items } }))
-        .items) {
+      const results = await client.call('pruneHosts', { body: defined({ items, force }) });
+      for (const { kind, nodeId, id, node, error } of results.items) {
         const item = batch.find((each) => each.kind === kind && each.nodeId === nodeId && each.id === id);
         if (error !== undefined) {
           failures.push(`${item?.name ?? id} on ${node} was not removed: ${error.message}`);

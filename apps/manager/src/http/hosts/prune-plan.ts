@@ -104,7 +104,7 @@ function cacheAndLogs(
   return freesBytes > 0 || holdsLayers ? [cache, ...logs] : logs;
 }
 
-function isLocalOnly({ tags, digests, isInRegistry = digests.length > 0 }: HostImage): boolean {
+export function isLocalOnly({ tags, digests, isInRegistry = digests.length > 0 }: HostImage): boolean {
   return tags.length > 0 && !isInRegistry;
 }
 

@@ -15,7 +15,7 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { diskUsageOf } from './disk-usage.ts';
 import { historyTaskIds, pruneImageNeeds } from './prune-needs.ts';
-import { planPruneOf, type HostContent, type PruneOptions } from './prune-plan.ts';
+import { isLocalOnly, planPruneOf, type HostContent, type PruneOptions } from './prune-plan.ts';
 import { seesPruneItem } from './visible-objects.ts';
 
 /** Released clients know only these kinds. */
@@ -40,10 +40,11 @@ interface Inventory {
   readonly missing: MissingNode[];
 }
 
-/** A node, and the deadline for the removals on it. */
+/** A node, and the deadline and options for the removals on it. */
 interface Work {
   readonly nodeId: string;
   readonly endMs: number;
+  readonly force: boolean;
 }
 
 /**
@@ -71,7 +72,7 @@ export class PruneController {
       ...this.#protections(),
       kinds,
       withNamed: query.named === true,
-      keepLocalImages: query.keepLocalImages === true,
+      keepLocalImages: query.keepLocalImages !== false,
     };
     const planned = nodes.flatMap(({ at, content }) => planPruneOf(at, content, options));
     const items = this.hosts.view((tx) => planned.filter((item) => seesPruneItem(tx, item)));
@@ -144,7 +145,7 @@ export class PruneController {
         const done: Result[] = [];
         for (const kind of KINDS) {
           for (const item of items.filter((one) => one.kind === kind)) {
-            done.push(await this.#remove(caller, node, { item, endMs }));
+            done.push(await this.#remove(caller, node, { item, endMs, force: body.force === true }));
           }
         }
         return done;
@@ -156,7 +157,7 @@ export class PruneController {
   async #remove(
     caller: Caller,
     node: NodeRef,
-    { item: { kind, id }, endMs }: { readonly item: Item; readonly endMs: number },
+    { item: { kind, id }, endMs, force }: Omit<Work, 'nodeId'> & { readonly item: Item },
   ): Promise<Result> {
     const result = { ...node, kind, id };
     try {
@@ -166,7 +167,7 @@ export class PruneController {
       if (kind === 'volume' && !this.hosts.view((tx) => canSee(tx, id))) {
         throw notFound('volume', id);
       }
-      await this.#removeUnused({ nodeId: node.nodeId, endMs }, { kind, id });
+      await this.#removeUnused({ nodeId: node.nodeId, endMs, force }, { kind, id });
       await this.hosts.audit(caller, node, {
         action: `${kind}.remove`,
         target: { kind, name: id.slice(0, 256) },
@@ -230,6 +231,9 @@ export class PruneController {
     const need = this.hosts.viewAll(pruneImageNeeds)(image);
     if (need !== undefined) {
       throw new SwarmError('failed_precondition', `${need} needs it`);
+    }
+    if (!work.force && isLocalOnly(image)) {
+      throw new SwarmError('failed_precondition', 'no registry has this image; set "force" to remove it');
     }
     for (const name of image.tags.length === 0 ? [id] : image.tags) {
       await this.#send(work, { ask: 'removeImage', image: name, force: false });
