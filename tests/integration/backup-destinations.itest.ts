@@ -29,6 +29,7 @@ const SCHEDULE = [
   '6h',
   '--directory',
   primary,
+  '--no-volumes',
   '--passphrase-file',
   path('passphrase'),
 ];

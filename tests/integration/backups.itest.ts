@@ -60,8 +60,12 @@ test('a new schedule creates a restorable backup immediately', async () => {
   const flags = ['--interval', '6h', '--directory', folder, '--passphrase-file', passphrase];
   expect(await fixture.swarmOk('h2', 'backup', 'schedule', ...flags)).toContain(`${folder} on the leader`);
   await waitUntil('there is a backup', async () => (await backupNames('h3')).length === 1, WAIT);
-  expect(readdirSync(folder).sort()).toEqual(
-    (await backupNames('h1')).flatMap((name) => [name, `${name}.status`]),
+  expect(
+    readdirSync(folder)
+      .filter((name) => !name.endsWith('.pack'))
+      .sort(),
+  ).toEqual(
+    (await backupNames('h1')).flatMap((name) => [name, `${name}.status`, `${name}~h2~volume~data.head`]),
   );
   expect(await fixture.swarmOk('h3', 'backup', 'check')).toMatch(
     /can be restored.*node: 3.*history: \d+ records, since/s,

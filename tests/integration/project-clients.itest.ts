@@ -243,7 +243,7 @@ test('members of other projects find no trace of a failing stack, its build and 
   await ok(`root-docker exec $(root-docker ps -q --filter name=planted2_web) true
     root-docker top $(root-docker ps -q --filter name=planted2_web)
     root-docker volume rm vault--planted2_planted || true
-    root backup schedule --interval 24h --directory ${backups} --volumes --images --passphrase-file passphrase
+    root backup schedule --interval 24h --directory ${backups} --allow-local --volumes --images --passphrase-file passphrase
     root backup run`);
 
   const lists =

@@ -37,9 +37,11 @@ afterEach(async () => {
 });
 
 const schedule = (path = dir, last = 3) => ({
-  place: { type: 'folder' as const, path },
+  place: { type: 'folder' as const, path, allowLocal: true },
   timing: { type: 'interval' as const, everyMs: HOUR },
   keep: { last },
+  // The fake nodes have no agents.
+  volumes: 'none' as const,
   passphrase: PASSPHRASE,
 });
 
@@ -265,11 +267,12 @@ test('lists images that exist only on nodes in the backup', async () => {
       body: { name, mode: { type: 'replicated', replicas: 1 }, task: { container: { image: name } } },
     });
   }
-  const { item } = await admin.call('putBackupSchedule', { body: { ...schedule(), images: true } });
+  const { item } = await admin.call('putBackupSchedule', { body: schedule() });
   expect(item.images).toBe(true);
-  const { item: backup } = await admin.call('makeBackup', {});
+  await expect(admin.call('makeBackup', {})).rejects.toThrow(/is incomplete: .*image built/);
+  const [backup] = await completedBackups();
   // The fake nodes cannot send images.
-  expect(backup.images).toEqual([
+  expect(backup?.images).toEqual([
     {
       name: expect.stringMatching(/^built/) as string,
       error: expect.stringContaining('manager-1') as string,

@@ -11,6 +11,8 @@ export const BackupFolder = z.strictObject({
     .string()
     .max(4096)
     .regex(/^\/[^\0]*$/, 'must be an absolute path'),
+  /** Accepts a directory that is on a manager's own disk. */
+  allowLocal: z.boolean().optional(),
 });
 export type BackupFolder = z.infer<typeof BackupFolder>;
 
@@ -87,6 +89,9 @@ export const BackupVolumes = z.union([
   z.array(z.string().min(1).max(255)).min(1).max(1000),
 ]);
 export type BackupVolumes = z.infer<typeof BackupVolumes>;
+
+/** The volumes of a schedule. */
+export const ScheduledVolumes = z.union([BackupVolumes, z.literal('none')]);
 
 /** `hook_failed`: a backup hook failed. `damaged`: a check found damage, and a later check may clear it. */
 const BackupErrorCode = z.enum(['hook_failed', 'damaged']);
@@ -193,8 +198,9 @@ export const BackupPlan = z.strictObject({
   timing: BackupTiming,
   keep: BackupRetention,
   passphrase: BackupPassphrase,
-  volumes: BackupVolumes.optional(),
-  /** Include the images that services need and no registry holds. */
+  /** Defaults to `all`. */
+  volumes: ScheduledVolumes.optional(),
+  /** Include the images that services need and no registry holds. Defaults to true. */
   images: z.boolean().optional(),
   /** A random ID that changes with the passphrase. */
   passphraseId: z.string().optional(),
@@ -215,6 +221,8 @@ export const BackupRecord = z.strictObject({
   place: z.string(),
   /** The manager that created it. A directory destination may exist only on that host. */
   nodeId: z.string(),
+  /** It is in a directory that other managers do not see, or on the only manager's own disk. */
+  isLocal: z.boolean().optional(),
   /** The scheduled time. Absent for a manual backup. */
   dueAtMs: z.int().optional(),
   /** A user requested it. It counts for no retention rule, and is kept for 30 days. */
@@ -269,7 +277,7 @@ export type BackupState = z.infer<typeof BackupState>;
 
 /** Something about backups that needs attention. */
 export const BackupProblem = z.object({
-  kind: z.enum(['failed', 'incomplete', 'damaged', 'overdue', 'retention', 'drill']),
+  kind: z.enum(['failed', 'incomplete', 'damaged', 'overdue', 'retention', 'drill', 'local']),
   /** Absent for the cluster's schedule. */
   stack: z.string().optional(),
   destination: z.string().optional(),

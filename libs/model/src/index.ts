@@ -10,6 +10,7 @@ export {
   BackupRecord,
   BackupTiming,
   BackupVolumes,
+  ScheduledVolumes,
   BackupVolumeNames,
   BackupDrill,
   BackupProblem,

@@ -69,7 +69,8 @@ export const replicationEn = {
       'To inspect it, run “docker run --rm -it -v {volume}:/data:ro IMAGE” on {node}. Remove it when you no longer need it.',
     'volume.promoted':
       'Check whether the lost writes matter. Once {from} is back, they are in a separate volume there, and it is a standby.',
-    'volume.noBackupReplicated': 'Add --volumes to “swarm backup schedule”.',
+    'volume.noBackupReplicated':
+      'Schedule backups that include this data with “swarm backup schedule”, or label it skep.disposable.',
     'volume.convert-failed': 'The volume is unchanged. Fix the cause, then update the service to retry.',
     'volume.switchover-failed': 'The primary is unchanged. Fix the cause, then promote the standby again.',
     'volume.failover-failed': 'Fix the cause, then promote a standby again.',

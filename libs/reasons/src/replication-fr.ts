@@ -76,7 +76,8 @@ export const replicationFr = {
       'Pour l’inspecter, lancez « docker run --rm -it -v {volume}:/data:ro IMAGE » sur {node}. Supprimez-le quand vous n’en avez plus besoin.',
     'volume.promoted':
       'Vérifiez si les écritures perdues comptent. À son retour, {from} les conserve dans un volume distinct et reçoit une copie de secours.',
-    'volume.noBackupReplicated': 'Ajoutez --volumes à « swarm backup schedule ».',
+    'volume.noBackupReplicated':
+      'Planifiez des sauvegardes de ces données avec « swarm backup schedule », ou ajoutez-leur le label skep.disposable.',
     'volume.convert-failed':
       'Le volume est intact. Corrigez la cause, puis mettez le service à jour pour réessayer.',
     'volume.switchover-failed':

@@ -114,7 +114,8 @@ export const setupEn = {
     'volume.staleCopy': 'Remove it if you no longer need it.',
     'volume.staleDirectory': 'If you no longer need it, delete its files, then remove its record.',
     'volume.failoverEnabled': 'Make tasks wait for their data.',
-    'volume.noBackup': 'Add --volumes to “swarm backup schedule”.',
+    'volume.noBackup':
+      'Schedule backups that include this data with “swarm backup schedule”, or label it skep.disposable.',
     'volume.unchecked': 'Upgrade these nodes.',
     'dnsProgram.missing': 'Install it on every manager, because any of them can become the leader.',
     'dnsProgram.unchecked': 'Check that {node} is connected and up to date.',

@@ -118,7 +118,8 @@ export const setupFr = {
     'volume.staleCopy': 'Supprimez-la si vous n’en avez plus besoin.',
     'volume.staleDirectory': 'Si elle est inutile, supprimez ses fichiers, puis son enregistrement.',
     'volume.failoverEnabled': 'Faites attendre aux tâches leurs données.',
-    'volume.noBackup': 'Ajoutez --volumes à « swarm backup schedule ».',
+    'volume.noBackup':
+      'Planifiez des sauvegardes de ces données avec « swarm backup schedule », ou ajoutez-leur le label skep.disposable.',
     'volume.unchecked': 'Mettez ces nœuds à niveau.',
     'dnsProgram.missing': 'Installez-le sur tous les managers, car chacun peut devenir leader.',
     'dnsProgram.unchecked': 'Vérifiez que {node} est connecté et à jour.',

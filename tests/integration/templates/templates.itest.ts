@@ -185,11 +185,18 @@ test('the data survives when the containers are killed', async () => {
 });
 
 test('the dumps in a backup restore PostgreSQL, MariaDB and Redis', async () => {
+  const passphrase = join(fixture.folder, 'passphrase');
+  writeFileSync(passphrase, 'only for this test, of course');
+  const local = await fixture.swarm(
+    'h1',
+    `backup schedule --interval 24h --directory ${folder} --passphrase-file ${passphrase}`,
+  );
+  expect(local.stderr).toContain('is not shared storage');
   await mustCall(fixture.lab.host('h1').paths.apiSocket, {
     method: 'PUT',
     path: '/api/v1/cluster/backup-schedule',
     body: {
-      place: { type: 'folder', path: folder },
+      place: { type: 'folder', path: folder, allowLocal: true },
       timing: { type: 'interval', everyMs: 86_400_000 },
       keep: { last: 1 },
       passphrase: 'only for this test, of course',

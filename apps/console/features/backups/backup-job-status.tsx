@@ -53,6 +53,9 @@ function JobResult({ job }: { readonly job: BackupJobView }) {
   const { type, state, backup } = job;
   const drilled =
     type === 'drill' && backup?.drill !== undefined ? <DrilledVolumes drill={backup.drill} /> : null;
+  if (type === 'backup' && backup?.state === 'incomplete' && backup.error === undefined) {
+    return <IncompleteBanner backup={backup} />;
+  }
   const failure = job.error?.message ?? backup?.error;
   if (state === 'failed' || failure !== undefined) {
     return (
@@ -86,7 +89,7 @@ function JobResult({ job }: { readonly job: BackupJobView }) {
 function IncompleteBanner({ backup }: { readonly backup: Backup }) {
   const t = useTranslations('backups');
   return (
-    <Banner tone="warn" role="alert">
+    <Banner tone="bad" role="alert">
       <p className="font-semibold break-words">{t('incomplete', { name: backup.name })}</p>
       <ul className="break-words text-muted">
         {failedParts(backup).map((part) => (

@@ -11,7 +11,11 @@ import { Banner } from '../../ui/layout/panel.tsx';
 export function BackupProblems({ problems }: { readonly problems: readonly BackupProblem[] }) {
   const t = useTranslations('backups');
   return [...Map.groupBy(problems, ({ kind }) => kind)].map(([kind, group]) => (
-    <Banner key={kind} tone={kind === 'failed' || kind === 'damaged' ? 'bad' : 'warn'} role="alert">
+    <Banner
+      key={kind}
+      tone={['failed', 'incomplete', 'damaged'].includes(kind) ? 'bad' : 'warn'}
+      role="alert"
+    >
       <p className="font-semibold">{t(`problems.${kind}`)}</p>
       {group.map(({ message }) => (
         <p key={message} className="break-words text-muted">

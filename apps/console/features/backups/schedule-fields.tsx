@@ -75,7 +75,14 @@ export function DestinationFields({
             text('endpoint', { example: 'https://s3.eu-west-1.amazonaws.com' })
           )}
         </div>
-        {form.type === 'folder' ? null : (
+        {form.type === 'folder' ? (
+          <Checkbox
+            label={t('allowLocal')}
+            hint={t('allowLocalHint')}
+            {...check('allowLocal')}
+            path="allowLocal --allow-local"
+          />
+        ) : (
           <>
             <div className="grid gap-4 sm:grid-cols-3">
               {text('bucket', { example: 'skep-backups' })}

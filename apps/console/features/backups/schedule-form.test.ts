@@ -29,12 +29,20 @@ const bucket: BackupScheduleView = {
 
 test('round-trips a schedule, with the secrets entered again', () => {
   const { destination, frequency, retention } = folder;
-  expect(bodyOf(formOf(folder, 'UTC'))).toEqual({ destination, frequency, retention });
+  expect(bodyOf(formOf(folder, 'UTC'))).toEqual({
+    destination,
+    frequency,
+    retention,
+    volumes: 'none',
+    images: false,
+  });
   const form = { ...formOf(bucket, 'UTC'), secretAccessKey: 'secret', passphrase: 'long enough' };
   expect(bodyOf(form)).toEqual({
     destination: { ...bucket.destination, secretAccessKey: 'secret' },
     frequency: bucket.frequency,
     retention: bucket.retention,
+    volumes: 'none',
+    images: false,
     passphrase: 'long enough',
   });
 });
@@ -49,6 +57,7 @@ test('shows an interval in the largest unit that divides it', () => {
 
 test('the default form needs a destination and a passphrase, and then passes API validation', () => {
   const defaults = formOf(undefined, 'Europe/Paris');
+  expect(defaults).toMatchObject({ volumes: 'all', images: true, allowLocal: false });
   expect(firstMissingField(defaults, false)).toBe('path');
   const withPath = { ...defaults, path: '/mnt/backups' };
   expect(firstMissingField(withPath, false)).toBe('passphrase');

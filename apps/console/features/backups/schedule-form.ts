@@ -5,12 +5,13 @@ import { DEFAULT_BACKUP_RETENTION } from '@skep/model/defaults';
 const UNITS_MS = { days: 86_400_000, hours: 3_600_000, minutes: 60_000 } as const;
 type Unit = keyof typeof UNITS_MS;
 export const UNITS = ['minutes', 'hours', 'days'] as const satisfies readonly Unit[];
-export const VOLUME_CHOICES = ['none', 'all', 'named'] as const;
+export const VOLUME_CHOICES = ['all', 'named', 'none'] as const;
 export const RETENTION_RULES = ['last', 'daily', 'weekly', 'monthly'] as const;
 
 export interface DestinationForm {
   readonly type: 'folder' | 's3';
   readonly path: string;
+  readonly allowLocal: boolean;
   readonly endpoint: string;
   readonly region: string;
   readonly bucket: string;
@@ -44,6 +45,7 @@ export interface ScheduleForm extends DestinationForm, TimingForm {
 const EMPTY_DESTINATION: DestinationForm = {
   type: 'folder',
   path: '',
+  allowLocal: false,
   endpoint: '',
   region: 'us-east-1',
   bucket: '',
@@ -58,7 +60,11 @@ export function destinationFormOf(
   destination: BackupScheduleView['destination'] | undefined,
 ): DestinationForm {
   if (destination?.type !== 's3') {
-    return { ...EMPTY_DESTINATION, path: destination?.path ?? '' };
+    return {
+      ...EMPTY_DESTINATION,
+      path: destination?.path ?? '',
+      allowLocal: destination?.allowLocal === true,
+    };
   }
   const { prefix = '', isPathStyle = false, caPem = '', ...rest } = destination;
   return { ...EMPTY_DESTINATION, ...rest, prefix, isPathStyle, caPem };
@@ -88,7 +94,7 @@ export function formOf(schedule: Partial<BackupScheduleView> | undefined, timeZo
     destination,
     frequency,
     volumes,
-    images = false,
+    images = destination === undefined,
     retention = DEFAULT_BACKUP_RETENTION,
     drillIntervalMs = 0,
   } = schedule ?? {};
@@ -102,7 +108,7 @@ export function formOf(schedule: Partial<BackupScheduleView> | undefined, timeZo
       weekly: text(retention.weekly),
       monthly: text(retention.monthly),
     },
-    volumes: Array.isArray(volumes) ? 'named' : (volumes ?? 'none'),
+    volumes: Array.isArray(volumes) ? 'named' : (volumes ?? (destination === undefined ? 'all' : 'none')),
     volumeNames: Array.isArray(volumes) ? volumes.join(', ') : '',
     images,
     drillIntervalMs,
@@ -157,7 +163,7 @@ export function firstMissingField(
 export function destinationOf(form: DestinationForm): BodyOf<'putSecondaryBackupDestination'>['destination'] {
   const optional = (name: string, value: string) => (value.trim() === '' ? {} : { [name]: value.trim() });
   return form.type === 'folder'
-    ? { type: 'folder', path: form.path.trim() }
+    ? { type: 'folder', path: form.path.trim(), ...(form.allowLocal ? { allowLocal: true } : {}) }
     : {
         type: 's3',
         endpoint: form.endpoint.trim().replace(/\/+$/, ''),
@@ -193,8 +199,8 @@ export function bodyOf(form: ScheduleForm, saved?: BackupScheduleView): BodyOf<'
     ...(form.drillIntervalMs === (saved?.drillIntervalMs ?? 0)
       ? {}
       : { drillIntervalMs: form.drillIntervalMs === 0 ? null : form.drillIntervalMs }),
-    ...(form.volumes === 'none' ? {} : { volumes: form.volumes === 'all' ? 'all' : namesOf(form) }),
-    ...(form.images ? { images: true } : {}),
+    volumes: form.volumes === 'named' ? namesOf(form) : form.volumes,
+    images: form.images,
     ...(form.passphrase === '' ? {} : { passphrase: form.passphrase }),
   };
 }

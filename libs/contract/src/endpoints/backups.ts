@@ -14,6 +14,7 @@ import {
   BackupProblem,
   BackupState,
   ObjectName,
+  ScheduledVolumes,
 } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
@@ -80,6 +81,7 @@ export const BackupScheduleView = z.strictObject({
   drillIntervalMs: BackupPlan.shape.drillIntervalMs,
   lastDrill: BackupPlan.shape.lastDrill,
   ...timingShape,
+  /** Absent: none. */
   volumes: BackupVolumes.optional(),
   images: z.boolean().optional(),
   setAtMs: z.int(),
@@ -96,7 +98,7 @@ export const BackupJobView = z.object({
   current: z.string().optional(),
   /** Bytes processed so far. */
   bytes: z.number(),
-  /** The backup that a completed job created or read. It can still lack volumes, each with its `error`. */
+  /** The backup that the job created or read. A job fails if its backup lacks a part, which then has an `error`. */
   backup: BackupRecordView.optional(),
   /** Such as the failure of one of two destinations. */
   warnings: z.array(z.string()).optional(),
@@ -129,7 +131,7 @@ export const backupEndpoints = {
     path: '/cluster/backup-schedule',
     tag: 'cluster',
     summary:
-      'Set the backup schedule. The schedules of stacks and the secondary destination remain. The leader first checks that it can write, read and delete at the destination',
+      'Set the backup schedule. The schedules of stacks and the secondary destination remain. The leader first checks that it can write, read and delete at the destination, and that a directory is shared storage',
     access: 'cluster.backup',
     scope: 'cluster',
     body: z.strictObject({
@@ -137,9 +139,9 @@ export const backupEndpoints = {
       ...timingShape,
       /** Encrypts the backups. Defaults to the passphrase of the existing schedule. */
       passphrase: BackupPassphrase.optional(),
-      /** If absent, backups contain no volumes. */
-      volumes: BackupVolumes.optional(),
-      /** Include the images that services need and no registry holds. */
+      /** Defaults to `all`. */
+      volumes: ScheduledVolumes.optional(),
+      /** Include the images that services need and no registry holds. Defaults to true. */
       images: z.boolean().optional(),
       /** How often the newest backup of each schedule is drilled. Absent: unchanged. Null: never. */
       drillIntervalMs: BackupPlan.shape.drillIntervalMs.unwrap().nullable().optional(),

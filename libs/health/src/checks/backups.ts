@@ -60,7 +60,7 @@ function backupFindings(problems: readonly BackupProblem[]): Finding[] {
     return {
       key,
       subject: { ...BACKUP, stack: group[0]?.stack },
-      severity: kinds.every((kind) => kind === 'incomplete' || kind === 'retention') ? 'warning' : 'error',
+      severity: kinds.every((kind) => kind === 'local' || kind === 'retention') ? 'warning' : 'error',
       reason: {
         code:
           kinds.includes('damaged') || kinds.includes('drill') ? 'cluster.backupDamaged' : 'cluster.backup',

@@ -28,7 +28,11 @@ import { checkVolumes } from './volumes.ts';
 type Add = (tx: WriteTx) => unknown;
 
 /** Runs a check on a cluster with these objects, and returns one line per finding. */
-function run(check: (state: { tx: ReadTx }) => CheckResult, cluster: Partial<Cluster>, ...objects: Add[]) {
+function run(
+  check: (state: { tx: ReadTx; nowMs: number }) => CheckResult,
+  cluster: Partial<Cluster>,
+  ...objects: Add[]
+) {
   const { value } = new Store().plan(
     (tx) => {
       tx.create('cluster', {
@@ -42,7 +46,7 @@ function run(check: (state: { tx: ReadTx }) => CheckResult, cluster: Partial<Clu
         ...cluster,
       });
       objects.forEach((add) => add(tx));
-      return check({ tx });
+      return check({ tx, nowMs: 1 });
     },
     { nowMs: 1 },
   );
@@ -236,6 +240,17 @@ describe('volumes', () => {
   ])('%s', (_title, objects, expected) => {
     expect(run(checkVolumes, { volumeFailover: false }, service({}), ...nodes, ...objects)).toEqual(
       matching(expected),
+    );
+  });
+
+  test.each([
+    [true, /^warning No backup includes data/],
+    [false, /^info No backup includes data/],
+  ])('an old volume in no backup raises an alert only if it has data (%s)', (hasData, expected) => {
+    const later = ({ tx }: { tx: ReadTx }) => checkVolumes({ tx, nowMs: 2 * 86_400_000 });
+    const volume = copy('h1', 1, { observed: { ...observed, hasData } });
+    expect(run(later, { volumeFailover: false }, service({}), ...nodes, volume)).toEqual(
+      matching([expected]),
     );
   });
 

@@ -23,10 +23,14 @@ import type { ReadTx } from '@skep/store';
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';
 import { serviceSubject } from '../subjects.ts';
+import { DAY_MS, HOUR_MS } from '../time.ts';
 import { clusterHint } from './cluster-hint.ts';
 
 /** After a restore of the cluster state, the node with the current copy may need this long to reconnect. */
 const SUCCESSOR_HOLD_MS = 60_000;
+
+/** New data has this long to get into a daily backup. */
+const UNSAVED_GRACE_MS = DAY_MS + HOUR_MS;
 
 interface Copy extends Volume {
   /** The services that are bound to it. */
@@ -51,12 +55,16 @@ const mayHaveData = ({ name, observed, users = [] }: Copy): boolean =>
 const hasBackup = (index: VolumeIndex, copy: Copy): boolean =>
   newestBackupsOf(index, copy, recordedBackups(index.tx, copy.name)).length > 0;
 
+/** The cluster's backups omit the volumes of previews. */
+const isOfPreview = (tx: ReadTx, name: string): boolean =>
+  tx.get('preview', name.slice(0, name.indexOf('_'))) !== undefined;
+
 function subjectOf({ id, name, services }: Copy): Subject {
   return { kind: 'volume', id, name, stack: stackOf(services[0]?.spec.labels) };
 }
 
 /** Reports what puts the data on the nodes' disks at risk. */
-export function checkVolumes({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
+export function checkVolumes({ tx, nowMs }: Pick<ClusterState, 'tx' | 'nowMs'>): CheckResult {
   const index = new VolumeIndex(tx);
   const copies = tx
     .list('volume')
@@ -79,6 +87,7 @@ export function checkVolumes({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
     ...unprotectedData(
       index,
       bound.filter(({ isLost }) => !isLost),
+      nowMs,
     ),
     ...uncheckedNodes(tx),
   ];
@@ -152,21 +161,30 @@ function staleCopies(group: readonly Copy[]): Finding[] {
     }));
 }
 
-function unprotectedData(index: VolumeIndex, bound: readonly Copy[]): Finding[] {
+function unprotectedData(index: VolumeIndex, bound: readonly Copy[], nowMs: number): Finding[] {
   // A global service has a copy on each node, so it never fails over.
   const movable = (isFailoverEnabled(index.tx) ? bound : [])
     .filter((copy) => !isReplicated(copy))
     .flatMap(({ services }) => services)
     .filter(({ spec }) => !spec.mode.type.startsWith('global'));
-  const unsaved = bound.filter((copy) => !hasBackup(index, copy));
+  const unsaved = bound.filter((copy) => !hasBackup(index, copy) && !isOfPreview(index.tx, copy.name));
   const hint = (code: string, subjects: readonly Subject[]): Finding[] => {
     const names = formatNames([...new Set(subjects.map(({ name }) => name))].sort());
     return names === '' ? [] : [{ ...clusterHint(code, { names }), affects: subjects }];
   };
+  const isOverdue = (copy: Copy): boolean =>
+    mayHaveData(copy) && copy.observed?.storage !== 'device' && nowMs - copy.createdAtMs > UNSAVED_GRACE_MS;
+  const report = (code: string, copies: readonly Copy[]): Finding[] =>
+    hint(code, copies.map(subjectOf)).map((finding) =>
+      copies.some(isOverdue) ? { ...finding, severity: 'warning', alert: { holdMs: 0 } } : finding,
+    );
   return [
     ...hint('volume.failoverEnabled', [...new Set(movable)].map(serviceSubject)),
-    ...hint('volume.noBackup', unsaved.filter((copy) => !isReplicated(copy)).map(subjectOf)),
-    ...hint('volume.noBackupReplicated', unsaved.filter(isReplicated).map(subjectOf)),
+    ...report(
+      'volume.noBackup',
+      unsaved.filter((copy) => !isReplicated(copy)),
+    ),
+    ...report('volume.noBackupReplicated', unsaved.filter(isReplicated)),
   ];
 }
 

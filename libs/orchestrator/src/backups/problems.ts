@@ -46,7 +46,25 @@ export function backupProblems(tx: ReadTx, nowMs: number): BackupProblem[] {
       );
       return isReported || isSuperseded ? [] : about(record, 'drill', text);
     });
-  return [...ofSchedules, ...damaged];
+  return [...ofSchedules, ...damaged, ...localProblems(destinations, records)];
+}
+
+/** Reports if every destination got its last backup on a manager's own disk. `records` are newest first. */
+function localProblems(
+  destinations: ReturnType<typeof destinationsOf>,
+  records: readonly BackupRecord[],
+): BackupProblem[] {
+  const local = [...destinations].flatMap(([place, spec]) => {
+    const last = records.find((each) => each.place === place && (each.rev ?? 0) > 0);
+    return spec.type === 'folder' && spec.allowLocal !== true && last?.isLocal === true ? last : [];
+  });
+  return (local.length < destinations.size ? [] : local).map((record) =>
+    about(
+      record,
+      'local',
+      `the last backup in ${record.place} is on one manager's own disk; mount shared storage there on every manager, add a secondary destination, or schedule it with --allow-local`,
+    ),
+  );
 }
 
 const about = (

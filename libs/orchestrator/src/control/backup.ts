@@ -49,13 +49,11 @@ export function setBackupPlan(tx: WriteTx, input: BackupPlanInput, env: ControlE
     throw invalidField('passphrase', 'a passphrase is required to encrypt backups');
   }
   clearPlans(tx);
-  // Older managers do not support `images`, so it is stored only when it is set.
-  const images = input.images === true ? true : undefined;
   const id = env.newId();
   const passphraseId = passphrase === previous?.passphrase ? previous.passphraseId : id;
   return tx.create(
     'backupPlan',
-    defined({ ...input, ...inherited(previous, input), images, passphrase, passphraseId, id }),
+    defined({ ...input, ...inherited(previous, input), passphrase, passphraseId, id }),
   );
 }
 
@@ -77,10 +75,16 @@ export function backupPlanWarnings(tx: ReadTx, input: BackupPlanInput): string[]
   if (secondary !== previous?.secondary) {
     warnings.push('the secondary destination is now the primary one, and there is no secondary destination');
   }
-  if (drillIntervalMs !== undefined && (volumes ?? stacks) === undefined) {
+  if (drillIntervalMs !== undefined && volumes === 'none' && stacks === undefined) {
     warnings.push('no drill will run, because the backups include no volumes');
   }
   return warnings;
+}
+
+/** Whether a destination would be the only one, because no secondary destination remains beside it. */
+export function isOnlyDestination(tx: ReadTx, place: BackupDestinationSpec): boolean {
+  const secondary = tx.list('backupPlan')[0]?.secondary;
+  return secondary === undefined || isSameDestination(secondary, place);
 }
 
 function inherited(

@@ -22,7 +22,8 @@ interface ScheduleOptions extends DestinationFlags {
   readonly keepWeekly?: string;
   readonly keepMonthly?: string;
   readonly passphraseFile?: string;
-  readonly volumes?: string | true;
+  readonly volumes?: string | boolean;
+  readonly allowLocal?: boolean;
   readonly images?: boolean;
   readonly drillInterval?: string;
   readonly stack?: string;
@@ -30,7 +31,7 @@ interface ScheduleOptions extends DestinationFlags {
 }
 
 const TIMING_FLAGS = ['interval', 'at', 'timeZone', 'keepLast', 'keepDaily', 'keepWeekly', 'keepMonthly'];
-const CLUSTER_FLAGS = ['passphraseFile', 'volumes', 'images', 'drillInterval'];
+const CLUSTER_FLAGS = ['passphraseFile', 'volumes', 'images', 'drillInterval', 'allowLocal'];
 
 export function registerSchedule(backup: Command): void {
   const command = backup
@@ -40,7 +41,7 @@ export function registerSchedule(backup: Command): void {
     )
     .examples(
       'swarm backup schedule',
-      'swarm backup schedule --at 03:30 --directory /mnt/backups --volumes --images',
+      'swarm backup schedule --at 03:30 --directory /mnt/backups',
       'swarm backup schedule --interval 6h --s3 https://s3.eu-west-1.amazonaws.com --region eu-west-1 --bucket skep --access-key AKIA...',
       'swarm backup schedule --stack shop --interval 1h --keep-last 24',
       'swarm backup schedule --secondary --directory /mnt/offsite',
@@ -50,8 +51,9 @@ export function registerSchedule(backup: Command): void {
     .option('--time-zone <name>', 'time zone for --at, such as Europe/Paris (default: the local time zone)');
   addDestinationOptions(
     command,
-    'destination directory, which must exist on every manager, such as a network mount',
+    'destination directory, which all managers must share, such as a network mount',
   )
+    .option('--allow-local', "accept a directory on a manager's own disk, which you copy elsewhere yourself")
     .option(
       '--keep-last <count>',
       `number of most recent backups to keep (default: ${String(DEFAULT_BACKUP_RETENTION.last)}, if no --keep option is set)`,
@@ -70,9 +72,11 @@ export function registerSchedule(backup: Command): void {
     )
     .option(
       '--volumes [names]',
-      'include all volumes and data directories, or only those listed, such as data,/srv/uploads',
+      'include only these volumes and data directories, such as data,/srv/uploads (default: all)',
     )
-    .option('--images', 'include service images that are not in a registry')
+    .option('--no-volumes', 'include no volumes or data directories')
+    .option('--images', 'include service images that are not in a registry (default)')
+    .option('--no-images', 'include no images')
     .option(
       '--passphrase-file <file>',
       'read the encryption passphrase from a file (default: keep the current passphrase, or prompt)',
@@ -174,13 +178,25 @@ export function toSchedule(options: ScheduleOptions): PlainSchedule {
   const { volumes, drillInterval } = options;
   const drillMs =
     drillInterval === undefined ? undefined : Math.round(unwrap(parseDurationMs(drillInterval)));
+  const destination = toDestination(options);
+  if (destination.type === 's3') {
+    rejectFlags(options, '--s3', (key) => key === 'allowLocal');
+  }
   return defined<PlainSchedule>({
-    destination: toDestination(options),
+    destination:
+      destination.type === 'folder'
+        ? defined({ ...destination, allowLocal: options.allowLocal })
+        : destination,
     frequency: toFrequency(options),
     retention: toRetention(options),
-    volumes: volumes === true ? 'all' : volumes?.split(',').filter((name) => name !== ''),
+    volumes:
+      typeof volumes === 'boolean'
+        ? volumes
+          ? 'all'
+          : 'none'
+        : volumes?.split(',').filter((name) => name !== ''),
     drillIntervalMs: drillMs === 0 ? null : drillMs,
-    images: options.images === true ? true : undefined,
+    images: options.images,
   });
 }
 
@@ -226,8 +242,8 @@ export function describeSchedule(schedule: BackupScheduleView, nowMs: number): s
       ? []
       : [`Secondary:   ${describeDestination(secondaryDestination)}`]),
     ...describeTiming(schedule, nowMs, [
-      ...(volumes === undefined ? [] : [`Volumes:     ${volumes === 'all' ? 'all' : volumes.join(', ')}`]),
-      ...(images === true ? ['Images:      those that are not in a registry'] : []),
+      `Volumes:     ${[volumes ?? 'none'].flat().join(', ')}`,
+      `Images:      ${images === true ? 'those that are not in a registry' : 'none'}`,
       ...(drillIntervalMs === undefined ? [] : [`Drills:      every ${formatDurationMs(drillIntervalMs)}`]),
     ]),
     ...stacks.flatMap((each) => ['', `Stack:       ${each.stack}`, ...describeTiming(each, nowMs)]),

@@ -34,6 +34,11 @@ test('includes all volumes or the named ones', () => {
   expect(toSchedule({ ...flags, volumes: true }).volumes).toBe('all');
   expect(toSchedule({ ...flags, volumes: 'data,uploads' }).volumes).toEqual(['data', 'uploads']);
   expect(toSchedule(flags)).not.toHaveProperty('volumes');
+  expect(toSchedule({ ...flags, volumes: false, images: false, allowLocal: true })).toMatchObject({
+    volumes: 'none',
+    images: false,
+    destination: { allowLocal: true },
+  });
 });
 
 test.each([
@@ -58,12 +63,13 @@ test('describes a schedule', () => {
   const at = Date.parse('2026-12-01T03:30:00Z');
   const view = {
     ...toSchedule({ interval: '6h', directory: '/mnt/b', keepDaily: '7' }),
+    volumes: 'all' as const,
     drillIntervalMs: undefined,
     setAtMs: 0,
     nextAtMs: at,
   };
   expect(describeSchedule({ ...view, destination: { type: 'folder', path: '/mnt/b' } }, at - 60_000)).toBe(
-    'Destination: /mnt/b on the leader\nSchedule:    every 6h\nRetention:   7 daily\n' +
+    'Destination: /mnt/b on the leader\nSchedule:    every 6h\nVolumes:     all\nImages:      none\nRetention:   7 daily\n' +
       'Next backup: 2026-12-01T03:30:00.000Z (in 1m)',
   );
 });

@@ -1,4 +1,4 @@
-import type { BodyOf, ResponseOf } from '@skep/contract';
+import type { BodyOf, Client, ResponseOf } from '@skep/contract';
 import { SwarmError, defined, formatBytes, formatDurationMs } from '@skep/kernel';
 
 import { ago, noteWarnings, print, printJson, printList, type ListOptions } from '../../terminal/output.ts';
@@ -85,25 +85,30 @@ function registerRun(backup: Command): void {
     .handle<{ quiet?: boolean; volume?: string[] }>(async ({ connection: { client }, options }) => {
       const { volume: volumes = [] } = options;
       const fallback = (): Promise<{ item: Backup }> => client.call('makeBackup', {});
-      const item = printCreatedBackup(
-        await (volumes.length === 0
-          ? runBackupJob(client, { type: 'backup' }, { ...options, fallback })
-          : runBackupJob(client, { type: 'backup', volumes }, options)),
-      );
-      if (volumes.length > 0 && item.volumes?.some(({ error }) => error !== undefined) === true) {
-        throw new SwarmError('failed_precondition', 'not all volumes were saved');
-      }
+      await (volumes.length === 0
+        ? createBackup(client, {}, { ...options, fallback })
+        : createBackup(client, { volumes }, options));
     });
 }
 
-/** Prints the result of a backup job, and returns its backup. */
-export function printCreatedBackup(backup: Backup | undefined): Backup {
-  const item = requireBackup(backup);
+/** Runs a backup job, prints its backup, and returns it. @throws SwarmError, also if the backup is incomplete. */
+export async function createBackup(
+  client: Client,
+  scope: { readonly stack?: string; readonly volumes?: string[] },
+  options: Parameters<typeof runBackupJob>[2],
+): Promise<Backup> {
+  const item = requireBackup(
+    await runBackupJob(client, { type: 'backup', ...scope }, { ...options, onFailure: printCreatedBackup }),
+  );
+  printCreatedBackup(item);
+  return item;
+}
+
+function printCreatedBackup(item: Backup): void {
   const outcome =
     missingParts(item).length === 0 ? 'Created and verified backup' : 'Created incomplete backup';
   print(`${outcome} ${item.name} in ${item.destination} (${formatBytes(item.sizeBytes ?? 0)}).`);
   printContents(item, '');
-  return item;
 }
 
 function requireBackup(backup: Backup | undefined): Backup {

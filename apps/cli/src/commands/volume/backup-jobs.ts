@@ -14,6 +14,12 @@ type Backup = ResponseOf<'listBackups'>['items'][number];
 type JobRequest = BodyOf<'startBackupJob'>;
 type Quiet = Pick<WaitFlags, 'quiet'>;
 
+interface JobOptions extends Quiet {
+  readonly fallback?: (error: unknown) => Promise<{ readonly item: Backup }>;
+  /** Receives the backup of a job that has failed. */
+  readonly onFailure?: (backup: Backup) => void;
+}
+
 const TITLES: Readonly<Record<JobRequest['type'], string>> = {
   backup: 'backup',
   check: 'backup check',
@@ -43,7 +49,7 @@ export function readPassphraseFile({ passphraseFile }: PassphraseFlag): string |
 export async function runBackupJob(
   client: Client,
   body: JobRequest,
-  { quiet, fallback }: Quiet & { readonly fallback?: (error: unknown) => Promise<{ readonly item: Backup }> },
+  { quiet, fallback, onFailure }: JobOptions,
 ): Promise<Backup | undefined> {
   let started: BackupJobView;
   try {
@@ -57,6 +63,9 @@ export async function runBackupJob(
   const { state, error, backup, warnings = [] } = await waitForJob(client, started, quiet === true);
   noteWarnings(warnings);
   if (state === 'failed') {
+    if (backup !== undefined) {
+      onFailure?.(backup);
+    }
     const code = Object.hasOwn(ERROR_MAPPINGS, error?.code ?? '') ? (error?.code as ErrorCode) : 'internal';
     throw new SwarmError(code, error?.message ?? `the ${TITLES[body.type]} failed`);
   }

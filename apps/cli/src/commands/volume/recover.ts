@@ -162,6 +162,10 @@ async function tryRestoreImages(
     if (!isSwarmError(error) || error.code === 'cancelled') {
       throw error;
     }
+    // A cluster whose images are all in registries has none in its backups.
+    if (error.code === 'not_found' && error.message.startsWith('no backup with images')) {
+      return undefined;
+    }
     noteWarnings([`images were not restored: ${error.message}`]);
     return new SwarmError(error.code, 'images were not restored; retry with "swarm backup restore-images"');
   }

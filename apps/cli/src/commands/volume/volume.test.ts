@@ -277,7 +277,11 @@ describe('backups and recovery', () => {
     ];
     const { swarm } = await fakeManager({
       'POST /cluster/backup-jobs': job({}),
-      'GET /cluster/backup-jobs/j1': job({ state: 'completed', backup: { ...backup, volumes } }),
+      'GET /cluster/backup-jobs/j1': job({
+        state: 'failed',
+        error: { code: 'failed_precondition', message: 'incomplete' },
+        backup: { ...backup, volumes },
+      }),
       'GET /cluster/backups': {
         rev: 1,
         items: [
@@ -286,7 +290,9 @@ describe('backups and recovery', () => {
         ],
       },
     });
-    expect((await swarm('backup run')).stdout).toMatch(/incomplete.*1 KiB uploaded.*not saved: hook failed/s);
+    const { exitCode, stdout } = await swarm('backup run');
+    expect(exitCode).toBe(6);
+    expect(stdout).toMatch(/incomplete.*1 KiB uploaded.*not saved: hook failed/s);
     expect((await swarm('backup ls')).stdout).toMatch(
       /1 \(2 KiB\) +1 KiB .*incomplete: missing volume h2\/b\n.*kept for volumes/,
     );

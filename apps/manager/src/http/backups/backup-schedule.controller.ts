@@ -8,6 +8,7 @@ import { formatBackupDestination, type BackupDestinationSpec, type BackupPlan } 
 import { backupProblems } from '@skep/orchestrator';
 import {
   backupPlanWarnings,
+  isOnlyDestination,
   removeBackupPlan,
   removeSecondaryDestination,
   removeStackBackupPlan,
@@ -54,12 +55,15 @@ export class BackupScheduleController {
   @Handles('putBackupSchedule')
   async set(@Input() { body }: RequestOf<'putBackupSchedule'>, @From() caller: Caller): Promise<Changed> {
     const { destination: place, frequency, retention: keep, ...rest } = body;
-    if (body.volumes !== undefined) {
+    if (body.volumes !== undefined && body.volumes !== 'none') {
       this.controlPlane.view(assertVolumeBackupsSupported);
     }
     const input = { ...rest, place, timing: toStoredTiming(frequency), keep };
     const warnings = [
-      ...(await this.#probe(place)),
+      ...(await this.#probe(
+        place,
+        this.controlPlane.view((tx) => isOnlyDestination(tx, place)),
+      )),
       ...this.controlPlane.view((tx) => backupPlanWarnings(tx, input)),
     ];
     return this.#set(
@@ -85,7 +89,7 @@ export class BackupScheduleController {
     @From() caller: Caller,
   ): Promise<Changed> {
     this.controlPlane.view(requireBackupPlan);
-    const warnings = await this.#probe(destination);
+    const warnings = await this.#probe(destination, false);
     return this.#set(
       caller,
       `secondary destination ${formatBackupDestination(destination)}`,
@@ -112,9 +116,9 @@ export class BackupScheduleController {
     return this.#remove(caller, 'secondary destination', removeSecondaryDestination);
   }
 
-  #probe(destination: BackupDestinationSpec): Promise<string[]> {
+  #probe(destination: BackupDestinationSpec, isOnly: boolean): Promise<string[]> {
     return withTimeout(
-      this.controlPlane.backups.probe(destination),
+      this.controlPlane.backups.probe(destination, { isOnly }),
       RESPONSE_MS,
       `${formatBackupDestination(destination)} did not respond within 25 seconds; nothing was changed`,
     );

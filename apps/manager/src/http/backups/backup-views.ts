@@ -22,12 +22,12 @@ type Frequency = BackupScheduleView['frequency'];
 
 /** Returns the settings of a schedule without the passphrase and the secret access key. */
 export function toScheduleSettings(plan: BackupPlan): Omit<BackupScheduleView, 'setAtMs' | 'nextAtMs'> {
-  const { place, timing, keep, volumes, images } = plan;
+  const { place, timing, keep, volumes = 'all', images = true } = plan;
   return defined({
     destination: withoutSecret(place),
     frequency: toFrequency(timing),
     retention: keep,
-    volumes,
+    volumes: volumes === 'none' ? undefined : volumes,
     images,
   });
 }

@@ -36,6 +36,9 @@ class World extends MemoryState {
   /** The names of the volumes on the nodes. */
   names = ['db'];
   hookError: string | undefined;
+  volumeError: string | undefined;
+  imageRuns = 0;
+  localPaths: string[] = [];
   damaged: string[] = [];
   /** Run inside the calls to the destination. */
   onSave = (): Promise<void> => Promise.resolve();
@@ -60,7 +63,6 @@ class World extends MemoryState {
         timing: { type: 'interval', everyMs: HOUR },
         keep: { last },
         passphrase: 'a long passphrase',
-        volumes: 'all',
       }),
     );
     await this.passAsync(0);
@@ -94,6 +96,7 @@ class World extends MemoryState {
       nodeId: 'n1',
       ...this.ports,
       confirmLeadership: () => Promise.resolve(),
+      isLocalFile: (file) => Promise.resolve(this.localPaths.some((path) => file.startsWith(path))),
       open: ({ place }) =>
         this.#destination(formatBackupDestination(place) === '/b' ? this.primary : this.secondary),
       drill: (copies) =>
@@ -119,9 +122,14 @@ class World extends MemoryState {
         this.selections.push(selection);
         const volumes = this.names.map((name) => ({ node: 'a', name }));
         files.volumes.push(...volumes.map((each) => ({ ...each, backup, dataId: 'x' })));
-        return Promise.resolve({ volumes, hookError: this.hookError });
+        const error = this.volumeError;
+        const failed = error === undefined ? [] : [{ node: 'b', name: 'files', error }];
+        return Promise.resolve({ volumes: [...volumes, ...failed], hookError: this.hookError });
       },
-      saveImages: () => Promise.resolve([]),
+      saveImages: () => {
+        this.imageRuns += 1;
+        return Promise.resolve([]);
+      },
       restoreImages: () => Promise.resolve(),
       list: () =>
         files.isDown
@@ -442,4 +450,41 @@ test('a failed drill marks its backup, and is reported until a drill passes, als
     'backup.drillFailed',
     'backup.drillPassed',
   ]);
+});
+
+test('a schedule saves volumes and images unless it excludes them', async () => {
+  const world = new World();
+  await world.schedule(3);
+  expect([world.selections, world.imageRuns]).toEqual([[{ volumes: 'all', exceptStacks: [] }], 1]);
+  world.run((tx) => tx.patch('backupPlan', 'plan', { volumes: 'none', images: false }));
+  await world.passAsync(HOUR);
+  expect([world.records.length, world.selections.length, world.imageRuns]).toEqual([2, 1, 1]);
+});
+
+test('a backup that lacks a volume fails its job', async () => {
+  const world = new World();
+  await world.schedule(1);
+  await world.passAsync(MINUTE);
+  world.volumeError = 'b is down';
+  const { job, done } = world.loop.startJob({ type: 'backup' });
+  await expect(done).rejects.toThrow(/is incomplete: volume b\/files: b is down/);
+  expect(world.loop.job(job.id)).toMatchObject({ state: 'failed', backup: { isManual: true } });
+  expect(world.problems).toEqual(['incomplete /b']);
+});
+
+test('a local directory is a problem, unless it is allowed or another destination has the backups', async () => {
+  const world = new World();
+  world.localPaths = ['/b/'];
+  await world.schedule(1);
+  expect(world.problems).toEqual(['local /b']);
+  world.run((tx) => setSecondaryDestination(tx, { type: 'folder', path: '/c' }));
+  await world.passAsync(HOUR);
+  expect(world.problems).toEqual([]);
+  world.localPaths.push('/c/');
+  await world.passAsync(HOUR);
+  expect(world.problems).toEqual(['local /b', 'local /c']);
+  world.run((tx) =>
+    tx.patch('backupPlan', 'plan', { place: { type: 'folder', path: '/b', allowLocal: true } }),
+  );
+  expect(world.problems).toEqual([]);
 });

@@ -36,6 +36,8 @@ export interface BackupLoopPorts extends ChangesState {
   ) => Promise<readonly DrilledVolume[]>;
   /** The images that services or their rollback need and no registry is known to hold. Absent: none. */
   readonly localImages?: (tx: ReadTx) => readonly ImageToSave[];
+  /** Whether a file that this manager wrote is known to exist only on its host. */
+  readonly isLocalFile?: (path: string) => Promise<boolean>;
   /** False while a new leader waits for nodes to report their images. That takes a few seconds at most. */
   readonly areImagesKnown?: () => boolean;
 }

@@ -39,7 +39,7 @@ interface Written {
 
 /**
  * Writes a backup to the first destination that works, and copies it to the other one. `places` defaults to all.
- * Failures are recorded. @throws SwarmError if no destination has the backup, or if a hook failed.
+ * Failures are recorded. @throws SwarmError if no destination has the backup, if a hook failed, or if a manual backup lacks a part.
  */
 export async function runBackup(
   job: JobContext,
@@ -73,6 +73,11 @@ export async function runBackup(
   Object.assign(job.job ?? {}, { backup: record }, warnings.length === 0 ? {} : { warnings });
   if (record.error !== undefined) {
     throw new SwarmError('failed_precondition', record.error);
+  }
+  const missing = missingBackupParts(record);
+  // Nobody waits for a scheduled backup. Its record raises the alert.
+  if (missing.length > 0 && request.isManual === true) {
+    throw new SwarmError('failed_precondition', `backup ${record.name} is incomplete: ${missing.join('; ')}`);
   }
   return record;
 }
@@ -144,7 +149,7 @@ async function writeBackup(operation: BackupOperation, attempt: BackupAttempt): 
   const saved = selection && (await destination.saveVolumes(name, selection, state));
   signal.throwIfAborted();
   const selected =
-    plan.images === true && (stack ?? onlyVolumes) === undefined ? await imagesToSave(operation) : undefined;
+    plan.images !== false && (stack ?? onlyVolumes) === undefined ? await imagesToSave(operation) : undefined;
   const images = selected && (await destination.saveImages(name, selected, state));
   const { createdAtMs: _createdAtMs, ...file } = state;
   const nowMs = ports.clock.nowMs();
@@ -169,9 +174,10 @@ function selectionOf(
     return { volumes: onlyVolumes ?? 'all', stack };
   }
   const schedules = isManual === true ? [] : ports.view((tx) => activeSchedules(tx, plan));
-  return (
-    plan.volumes && { volumes: plan.volumes, exceptStacks: schedules.flatMap((each) => each.stack ?? []) }
-  );
+  const { volumes = 'all' } = plan;
+  return volumes === 'none'
+    ? undefined
+    : { volumes, exceptStacks: schedules.flatMap((each) => each.stack ?? []) };
 }
 
 async function imagesToSave({ ports, signal }: BackupOperation): Promise<readonly ImageToSave[]> {
@@ -210,9 +216,12 @@ async function recordFailure(ports: BackupLoopPorts, attempt: BackupAttempt, err
 }
 
 async function commit(
-  { ports, destination, signal }: BackupOperation,
-  result: BackupResult,
+  { ports, plan, place, destination, signal }: BackupOperation,
+  written: BackupResult,
 ): Promise<BackupRecord> {
+  const spec = destinationsOf(plan).get(place);
+  const isLocal = spec?.type === 'folder' && (await ports.isLocalFile?.(`${spec.path}/${written.name}`));
+  const result = defined<BackupResult>({ ...written, isLocal: isLocal === true ? true : undefined });
   signal.throwIfAborted();
   await destination.writeStatus(backupStatusOf(result));
   signal.throwIfAborted();

@@ -1,3 +1,5 @@
+import { normalize } from 'node:path';
+
 import { KeyedMutex } from '@skep/io/concurrency';
 import { withTimeout } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
@@ -11,6 +13,7 @@ import { isReady, type ImageIndex } from '../../cluster/images/image-index.ts';
 import { parseImageName } from '../../cluster/images/image-name.ts';
 import { isManifestInRegistry } from '../../cluster/images/needed-images.ts';
 import type { LeaderDuty } from '../../consensus/leadership/leadership.ts';
+import { NodeClient } from './archive/node-client.ts';
 import type { ArchiveContents } from './archive/stored-backups.ts';
 import type { ArchivedVolume, VolumeArchive } from './archive/volume-archive.ts';
 import { auditedStorage } from './audited-storage.ts';
@@ -19,6 +22,7 @@ import { BackupLoop } from './backup-loop.ts';
 import { isRecovering, recordsIn, type BackupLoopPorts } from './backup-ports.ts';
 import { mergeListings } from './copy-listing.ts';
 import type { SavedState } from './format/inspect-backup.ts';
+import { assertShared, reachOf, type DirectoryReach } from './local-directory.ts';
 import {
   StorageDestination,
   toDamage,
@@ -31,7 +35,8 @@ const PROBE_ATTEMPTS = 3;
 /** How long a restore waits for a destination after the other one has responded. */
 const LISTING_GRACE_MS = 10_000;
 
-interface Ports extends BackupSource, Omit<BackupLoopPorts, 'open' | 'localImages' | 'areImagesKnown'> {
+interface Ports
+  extends BackupSource, Omit<BackupLoopPorts, 'open' | 'localImages' | 'areImagesKnown' | 'isLocalFile'> {
   readonly imageIndex: ImageIndex;
 }
 
@@ -63,6 +68,7 @@ export class ClusterBackups implements LeaderDuty {
       ...ports,
       open: (access) => new StorageDestination(ports, this.#requireHost(), access),
       localImages: (tx) => localImages(tx, ports.imageIndex),
+      isLocalFile: async (path) => (await this.#reachOf(path)).kind === 'local',
       areImagesKnown: () => ports.imageIndex.isComplete(ports.clock.monotonicMs()),
     });
   }
@@ -96,8 +102,11 @@ export class ClusterBackups implements LeaderDuty {
   readonly job: BackupLoop['job'] = (id) => this.#loop.job(id);
   readonly remove: BackupLoop['remove'] = (name, options) => this.#loop.remove(name, options);
 
-  /** Tests a destination by writing, reading, listing and deleting a file. Returns warnings. @throws SwarmError. */
-  async probe(place: BackupDestinationSpec): Promise<string[]> {
+  /**
+   * Tests a destination by writing, reading, listing and deleting a file. If it `isOnly`, a directory must be shared storage.
+   * Returns warnings. @throws SwarmError.
+   */
+  async probe(place: BackupDestinationSpec, { isOnly }: { readonly isOnly: boolean }): Promise<string[]> {
     const title = formatBackupDestination(place);
     const key = place.type === 'folder' ? 'folder' : `${place.endpoint} ${title}`;
     if (this.#probes.has(key)) {
@@ -108,13 +117,18 @@ export class ClusterBackups implements LeaderDuty {
     }
     return this.#loop.guard.run(title, new AbortController().signal, async (signal) => {
       const storage = this.#requireHost().openStorage(place, { signal, attempts: PROBE_ATTEMPTS });
-      const name = `${backupNamePrefix(this.#ports.clusterId)}test`;
+      // An NFS client caches that a name does not exist, so each test has a new one.
+      const name = `${backupNamePrefix(this.#ports.clusterId)}test-${this.#ports.newId()}`;
       const text = `Skep write test ${this.#ports.newId()}\n`;
       this.#probes.add(key);
       try {
         await storage.write(name, Buffer.from(text));
         const isSame = Buffer.from(await storage.read(name)).toString() === text;
         const isListed = (await storage.list(name)).includes(name);
+        const reach =
+          isOnly && place.type === 'folder' && place.allowLocal !== true
+            ? await this.#reachOf(`${place.path}/${name}`)
+            : undefined;
         await storage.remove(name);
         if (!isSame || !isListed) {
           throw new SwarmError(
@@ -122,10 +136,21 @@ export class ClusterBackups implements LeaderDuty {
             `${title} did not return the test file that was written to it`,
           );
         }
-        return [...(storage.warnings?.() ?? [])];
+        return [...(reach === undefined ? [] : assertShared(title, reach)), ...(storage.warnings?.() ?? [])];
       } finally {
         this.#probes.delete(key);
       }
+    });
+  }
+
+  #reachOf(file: string): Promise<DirectoryReach> {
+    const ports = this.#ports;
+    const client = new NodeClient(ports.nodes(), undefined);
+    const path = normalize(file);
+    return reachOf({
+      nodeId: ports.nodeId,
+      view: (fn) => ports.view(fn),
+      find: (nodeId) => client.request(nodeId, { ask: 'findDirectory', path }),
     });
   }
 

@@ -1,4 +1,4 @@
-import { open, readFile, readdir, rename, rm } from 'node:fs/promises';
+import { open, readFile, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 
@@ -6,6 +6,9 @@ import { errnoOf } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { BackupStorage } from '../backup-storage.ts';
+
+/** Volume data leaves this much free, because the disk may also hold the Raft log and the volumes themselves. */
+const RESERVE = { bytes: 1024 ** 3, share: 0.05 };
 
 const tempFilesInUse = new Set<string>();
 
@@ -25,6 +28,9 @@ export class DirectoryStorage implements BackupStorage {
     const tempFile = this.#freeTempFile();
     tempFilesInUse.add(tempFile);
     try {
+      if (name.endsWith('.pack')) {
+        await this.#assertSpace(file.byteLength);
+      }
       const handle = await open(tempFile, 'w', 0o600);
       try {
         await handle.writeFile(file);
@@ -39,6 +45,14 @@ export class DirectoryStorage implements BackupStorage {
       throw this.#toError(error);
     } finally {
       tempFilesInUse.delete(tempFile);
+    }
+  }
+
+  async #assertSpace(bytes: number): Promise<void> {
+    const { bavail, blocks, bsize } = await statfs(this.#path);
+    // Some network file systems report no size.
+    if (blocks > 0 && bavail * bsize - bytes < Math.min(RESERVE.bytes, blocks * bsize * RESERVE.share)) {
+      throw Object.assign(new Error('the disk is almost full'), { code: 'ENOSPC' });
     }
   }
 
