@@ -135,6 +135,8 @@ function qualifyBody(names: Names, operation: Operation, body: Fields): Fields {
     case 'rotateSecret':
     case 'rotateConfig':
       return Array.isArray(body['services']) ? { ...body, services: body['services'].map(service) } : body;
+    case 'compareSecret':
+      return mapRefs(body, (target) => resolveTarget(names, target));
     case 'restoreStack':
       // A copy has the secrets of the original, so it stays in its project.
       return typeof body['as'] === 'string' ? { ...body, as: nameInProject(tx, project, body['as']) } : body;
