@@ -64,6 +64,7 @@ export {
   type CertificatePlan,
 } from './certificates/plan.ts';
 export { preflightFailure, unsupportedHostFailure, type Probe } from './certificates/preflight.ts';
+export { heldPreviewOrders } from './certificates/preview-orders.ts';
 export { afterRenewalPoll, type RenewalInfo } from './certificates/renewal-info.ts';
 export { certificateStatusOf, usedCertificates } from './certificates/status.ts';
 export { forecastTasks } from './forecast/forecast.ts';

@@ -133,6 +133,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'service.runTimedOut': ['swarm schedule logs --run {run} {self}'],
   'service.vaultFailing': ['swarm vault status'],
   'preview.serverFailing': ['swarm preview ls {self}'],
+  'preview.certificateLimit': ['swarm certificate ls'],
   'preview.failed': ['swarm preview ls {self}'],
   'preview.awaitingApproval': ['swarm preview ls {self}'],
   'preview.queued': ['swarm preview ls {self}'],

@@ -1,4 +1,5 @@
 import type { Preview, Subject } from '@skep/model';
+import { heldPreviewOrders } from '@skep/orchestrator';
 import { previewLabelOf, previewStatusOf } from '@skep/orchestrator/control/previews/preview-state';
 import type { ReadTx } from '@skep/store';
 
@@ -37,6 +38,7 @@ export function checkPreviews({ tx, previewHealthOf, nowMs }: ClusterState): Che
   const enabled = tx.list('stack').flatMap(({ name, git }) => (git?.previews === undefined ? [] : name));
   const sources = [...new Set([...enabled, ...bySource.keys()])];
   const unsettled: string[] = [];
+  const limited = new Set(heldPreviewOrders(tx, nowMs).values());
   const findings = sources.flatMap((name) => {
     const subject = stackSubject(name);
     const { error, checkedAtMs } = previewHealthOf?.(name) ?? {};
@@ -51,7 +53,16 @@ export function checkPreviews({ tx, previewHealthOf, nowMs }: ClusterState): Che
     const failing: Finding[] = error
       ? [{ subject, severity: 'warning', reason, alert: { holdMs: 15 * MINUTE_MS } }]
       : [];
-    return [...failing, ...findingsOf(tx, subject, bySource.get(name) ?? [], nowMs)];
+    const limit: Finding[] = limited.has(name)
+      ? [
+          {
+            subject,
+            severity: 'warning',
+            reason: { code: 'preview.certificateLimit', params: { self: name } },
+          },
+        ]
+      : [];
+    return [...failing, ...limit, ...findingsOf(tx, subject, bySource.get(name) ?? [], nowMs)];
   });
   return { checked: sources.length, findings, unsettled, isIncomplete: unsettled.length > 0 };
 }

@@ -5,6 +5,7 @@ import type { PatchFields, ReadTx, WriteTx } from '@skep/store';
 import { canStoreCertificates } from '../nodes/manager-level.ts';
 import { certificateConfigOf, type EffectiveConfig } from './config.ts';
 import { automaticHostsOf, certificateIdOf, type AutomaticSource } from './demand.ts';
+import { heldPreviewOrders } from './preview-orders.ts';
 import { renewalPollTimeOf } from './renewal-info.ts';
 import { isNotYetValid } from './status.ts';
 
@@ -47,13 +48,15 @@ export function planCertificates(tx: ReadTx, nowMs: number): CertificatePlan {
   const due: Certificate[] = [];
   const cleanups: Certificate[] = [];
   const waiting: Waiting[] = [];
+  const held = heldPreviewOrders(tx, nowMs);
   for (const certificate of tx.list('certificate').filter(({ source }) => source !== 'uploaded')) {
     const { id, name, challengeRecord, order } = certificate;
     const source = hosts.get(name);
     hosts.delete(name);
     const fields =
       source === undefined ? retire(certificate, nowMs) : retarget(certificate, issuerOf(source));
-    const atMs = source === undefined ? removalTimeOf(certificate) : attemptTimeOf(certificate, config);
+    const ownAtMs = source === undefined ? removalTimeOf(certificate) : attemptTimeOf(certificate, config);
+    const atMs = held.has(id) ? nowMs + HOUR_MS : ownAtMs;
     if (fields !== undefined) {
       changes.push({ op: 'patch', id, fields });
     } else if (challengeRecord !== undefined && order === undefined) {
