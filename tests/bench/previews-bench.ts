@@ -59,7 +59,13 @@ class Bench {
   }
 
   async enable(): Promise<void> {
-    const settings = { domain: 'preview.test', forge: 'gitea', maxCount: 100, sleepAfterMs: 10_000 };
+    const settings = {
+      domain: 'preview.test',
+      forge: 'gitea',
+      isPublic: true,
+      maxCount: 100,
+      sleepAfterMs: 10_000,
+    };
     await this.#call('PATCH', 'previews', { ...settings, token: this.#user.token });
   }
 

@@ -251,6 +251,10 @@ test('a preview starts from the scrubbed backup of production, also if the leade
     file('passphrase', 'only for this test, of course\n'),
   );
   await swarm('exec shop_db sh -c', `${SQL} "create table users as select 'ada@real.example' as email"`);
+  await swarm(
+    'exec shop_db sh -c',
+    `${SQL} "create role app login password 'a'" -c "create role report login password 'b'"`,
+  );
   await swarm('stack backup shop');
 
   await swarm(
@@ -264,7 +268,11 @@ test('a preview starts from the scrubbed backup of production, also if the leade
   expect(await preview(number)).not.toMatch(/200$/);
   await vi.waitFor(async () => expect(await leftovers('shop-pr-3')).toEqual([]), WAIT);
 
-  await swarm('preview enable --scrub', `sleep 3; ${SQL} "update users set email = 'x@example.com'"`, 'shop');
+  await swarm(
+    'preview enable --scrub',
+    `sleep 3; ${SQL} "update users set email = 'x@example.com'" -c "alter role app password 'c'"`,
+    'shop',
+  );
   await swarm('preview redeploy --detach shop 3');
   await vi.waitFor(
     async () => expect(await swarm('--project previews service ls')).toMatch(/shop-pr-3_db.* 1\/1/),
@@ -283,6 +291,14 @@ test('a preview starts from the scrubbed backup of production, also if the leade
   expect(await swarm('--project previews exec shop-pr-3_db sh -c', `${SQL} 'table users'`)).toBe(
     'x@example.com',
   );
+  const inPreview = (command: string): Promise<string> =>
+    swarm('--project previews exec shop-pr-3_db sh -c', command);
+  expect(await inPreview('grep -rl ada@real.example $PGDATA | wc -l')).toBe('0');
+  expect(
+    await inPreview(`${SQL} 'select rolname from pg_authid where rolpassword is not null order by 1'`),
+  ).toBe('app\npostgres');
+  expect(await inPreview(`PGPASSWORD=of-previews ${SQL} 'select 1' -h db`)).toBe('1');
+  expect(await leftovers('.skep-')).toEqual([]);
   expect(await swarm('exec shop_db sh -c', `${SQL} 'table users'`)).toBe('ada@real.example');
 });
 

@@ -29,7 +29,9 @@ export function copyPrograms(root: string, programs: readonly string[], files: r
 /** Writes the context of an image with the host's PostgreSQL package. */
 export function writePostgresContext(directory: string, baseImage: string): void {
   const bin = postgresBinaries();
-  const programs = ['postgres', 'initdb', 'psql', 'pg_isready'].map((name) => join(bin, name));
+  const programs = ['postgres', 'initdb', 'psql', 'pg_isready', 'pg_dump', 'pg_dumpall'].map((name) =>
+    join(bin, name),
+  );
   const modules = ['plpgsql.so', 'dict_snowball.so'].map((name) => join(bin, '../lib', name));
   const share = join(bin, '..').replace('/lib/', '/share/');
   const root = join(directory, 'root');

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { BodyOf, Client, PreviewView } from '@skep/contract';
 import { GitServer } from '@skep/controlplane/testing';
 
-import { startAfterOf } from '@skep/model';
+import { routesOf, startAfterOf } from '@skep/model';
 import { ProjectFixture } from './project-fixture.ts';
 
 // What a branch can make of its preview, with real git. The tests run in order and share state.
@@ -65,6 +65,8 @@ test.each<[object, string]>([
   [{ sleepAfterMs: 5 }, 'sleepAfterMs'],
   [{ basicAuth: 'payments' }, 'basicAuth'],
   [{ seed: { stack: 'nothing' } }, 'seed.stack'],
+  [{ seed: { stack: 'other--blog', isUnscrubbed: true, volumes: ['data'] } }, 'seed.stack'],
+  [{ seed: { stack: 'shop' } }, 'seed.scrub'],
   [{ forge: 'gitea' }, 'forge'],
 ])('rejects %j, names the field and changes nothing', async (change, path) => {
   await expect(update({ ...SETTINGS, ...change })).rejects.toMatchObject({ fields: [{ path }] });
@@ -123,6 +125,34 @@ test('a preview gets its own names, hosts and variables, and none of the feature
   expect(spec.task.networks?.map(({ target }) => view().get('network', target)?.spec.name)).toEqual([
     `${NAME}_backend`,
   ]);
+});
+
+test('a port with a host address never gets the domain', async () => {
+  const admin = { image: 'admin:1', ports: ['127.0.0.1:8080:8080'] };
+  expect((await push({ services: { admin } })).url).toBeUndefined();
+  await push({ services: { admin, web: { image: 'web:2', ports: ['0.0.0.0:3000:3000'] } } });
+  expect(routesOf(fixture.service(`${NAME}_admin`).spec)).toEqual([]);
+  expect(routesOf(fixture.service(`${NAME}_web`).spec)).toMatchObject([{ port: 3000 }]);
+});
+
+test('previews have a generated password until they are made public, also while their commit is broken', async () => {
+  const users = (): string | undefined => {
+    const { spec } = fixture.service(`${NAME}_web`);
+    const found = view().get('secret', spec.task.container.secrets?.[0]?.secretId ?? '');
+    return routesOf(spec)[0]?.basicAuth && Buffer.from(found?.data ?? []).toString();
+  };
+  const password = async (): Promise<string> =>
+    Object.values(await api.call('getPreviewPassword', { params })).join(':') + '\n';
+  const first = await password();
+  expect(first).toMatch(/^preview:\w{25}\n$/);
+  expect(users()).toBe(first);
+  await update({ isPublic: true });
+  await vi.waitFor(() => expect(users()).toBeUndefined(), WAIT);
+  expect(await push({ services: 'broken' })).toMatchObject({ state: 'failed' });
+  await update({ isPublic: false, resetPassword: true });
+  const second = await password();
+  expect(second).not.toBe(first);
+  await vi.waitFor(() => expect(users()).toBe(second), WAIT);
 });
 
 test('a service can stay out of previews, with its sidecar, and no other one waits for it', async () => {
@@ -202,10 +232,39 @@ test('a viewer reads the previews without their variables, and changes nothing',
       await viewer.call('getStackGit', { params }),
       await viewer.call('getStack', { params }),
     ]),
-  ).not.toContain('pink');
+  ).not.toMatch(new RegExp(`pink|${view().byName('stack', 'shop')?.git?.previews?.password ?? ''}`));
+  await expect(viewer.call('getPreviewPassword', { params })).rejects.toMatchObject({
+    code: 'permission_denied',
+  });
   await expect(viewer.call('removePreview', { params: { ...params, preview: 'try' } })).rejects.toMatchObject(
     { code: 'permission_denied' },
   );
+});
+
+test('a repository that seems empty removes no preview, but the deletion of its branch does', async () => {
+  const commits = ['main', 'try'].map(
+    (branch) => [branch, server.git('shop', 'rev-parse', branch).trim()] as const,
+  );
+  commits.forEach(([branch]) => server.git('shop', 'update-ref', '-d', `refs/heads/${branch}`));
+  expect((await api.call('syncPreviews', { params })).item.error).toContain('no branch or tag main');
+  expect(view().get('preview', NAME)).not.toHaveProperty('removal');
+  for (const [branch, commit] of commits) {
+    server.git('shop', 'update-ref', `refs/heads/${branch}`, commit);
+  }
+  server.git('shop', 'branch', 'other');
+  await update({ branches: ['try', 'other'] });
+  expect(view().get('preview', 'previews--shop-other')).toBeDefined();
+  server.git('shop', 'branch', '-D', 'other');
+  const { items } = (await api.call('syncPreviews', { params })).item;
+  expect(items.filter(({ state }) => !state.startsWith('remov')).map(({ name }) => name)).toEqual([NAME]);
+  await update({ branches: ['try'] });
+});
+
+test('a secret is compared with one of the same project', async () => {
+  const previews = fixture.root('previews');
+  await previews.call('createSecret', { body: { name: 'payments', data: btoa('another') } });
+  const request = { params: { secret: 'users' }, body: { secret: 'payments' } };
+  expect(await previews.call('compareSecret', request)).toEqual({ isEqual: false });
 });
 
 test('the settings survive a deploy of the stack, and its removal ends its previews', async () => {

@@ -20,6 +20,8 @@ const Domain = z.string().refine((text) => {
   return host.ok && host.value === text && !isWildcardHost(text) && text.length <= 180;
 }, 'must be a lowercase domain without a wildcard, such as preview.example.com');
 
+const ShellCommand = z.string().min(1).max(16_384);
+
 /** What users set for the previews of a stack. */
 export const PreviewOptions = z.strictObject({
   /** Each preview gets a host name directly below it. */
@@ -50,16 +52,34 @@ export const PreviewOptions = z.strictObject({
       (ms) => ms === 0 || (ms >= 10_000 && ms <= 7 * DAY_MS),
       'must be from 10s to 7d, or 0 for no sleep',
     ),
-  /** A secret of the previews' project, with `user:password` lines. */
+  /** Serves the previews without a password. */
+  isPublic: z.boolean().optional(),
+  /** A secret of the previews' project, with `user:password` lines. It replaces the generated password. */
   basicAuth: ObjectName.optional(),
-  /** Starts the volumes of each preview from the latest backup of a stack. */
+  /** Starts volumes of each preview from the latest backup of a stack. */
   seed: z
     .strictObject({
+      /** A stack in the project of the stack that has these settings. */
       stack: ObjectName,
-      /** A shell command that removes personal data. It runs in a service of the Compose file. */
-      scrub: z
-        .strictObject({ service: z.string().min(1).max(63), command: z.string().min(1).max(16_384) })
+      /** The volumes whose files a preview gets. The databases of a scrub need no entry. */
+      volumes: z
+        .array(z.string().regex(/^\w[\w.-]{0,199}$/, 'must be a volume name'))
+        .max(50)
         .optional(),
+      scrub: z
+        .strictObject({
+          /** The service of the Compose file in which the commands run. */
+          service: z.string().min(1).max(63),
+          /** Removes personal data. */
+          command: ShellCommand,
+          /** Writes the scrubbed data to its standard output. It replaces the built-in dump of PostgreSQL and MySQL. */
+          dump: ShellCommand.optional(),
+          /** Reads that output, and writes it to the new volumes. */
+          load: ShellCommand.optional(),
+        })
+        .optional(),
+      /** Required without `scrub`: previews get the original data. */
+      isUnscrubbed: z.literal(true).optional(),
     })
     .optional(),
 });

@@ -6,6 +6,8 @@ import { objectMetaShape } from './meta.ts';
 export const PreviewHead = z.strictObject({
   branch: z.string(),
   commit: z.string(),
+  /** Present if a bot has proposed it. */
+  isBot: z.literal(true).optional(),
   /** Absent for the preview of a branch. */
   pullRequest: z
     .strictObject({
@@ -39,13 +41,24 @@ export const Preview = z.strictObject({
   head: PreviewHead,
   /** The last push, approval or redeploy. The expiry counts from it. */
   activeAtMs: z.int(),
-  /** For a fork: the only commit that may be built. */
+  /** For a fork or a bot: the only commit that may be built. */
   approval: z.strictObject({ commit: z.string(), by: z.string() }).optional(),
   /** Present once it counts toward the maximum, and owns the stack and the volumes with its name. */
   isAdmitted: z.literal(true).optional(),
   /** The progress of its first start from a backup. It gets no traffic before `ready`. */
   seed: z
-    .strictObject({ phase: z.enum(['restoring', 'scrubbing', 'ready']), groupId: z.string() })
+    .strictObject({
+      phase: z.enum(['planning', 'restoring', 'scrubbing', 'loading', 'cleaning', 'ready']),
+      groupId: z.string(),
+      /** A digest of the settings that decide which data it gets. */
+      recipe: z.string().optional(),
+      /** The volumes that are restored unchanged. */
+      copied: z.array(z.string()).optional(),
+      /** The services that have a result of the scrub to load. */
+      loaders: z.array(z.string()).optional(),
+      /** The one of them that runs now, with its dependencies. */
+      loader: z.string().optional(),
+    })
     .optional(),
   /** The result of the last attempt. `key` identifies its commit, its settings and the last redeploy. */
   attempt: z
@@ -60,10 +73,13 @@ export const Preview = z.strictObject({
   deployed: z.strictObject({ commit: z.string(), url: z.string().optional() }).optional(),
   /** The repositories of the images that were built for it. */
   images: z.array(z.string()).optional(),
-  /** After any cause but `closed`, the record stays, so that only the next push or a redeploy starts it again. */
+  /**
+   * After `closed`, the record is deleted. After `outdated`, the preview starts again with new data. Otherwise the record
+   * stays, so that only the next push or a redeploy starts it again.
+   */
   removal: z
     .strictObject({
-      cause: z.enum(['closed', 'expired', 'manual', 'unscrubbed']),
+      cause: z.enum(['closed', 'expired', 'manual', 'unscrubbed', 'outdated']),
       sinceMs: z.int(),
       isDone: z.literal(true).optional(),
       error: z.string().optional(),

@@ -28,6 +28,8 @@ export type StackGitBuild = z.infer<typeof StackGitBuild>;
 export const PreviewSettings = z.strictObject({
   ...PreviewOptions.shape,
   forge: z.strictObject({ ...ForgeRepository.shape, encryptedToken: z.string() }).optional(),
+  /** The generated password. The controller adds it if it is absent. */
+  password: z.string().optional(),
   /** Previews are deployed with at most the permissions of a deployer, and only as long as this principal has them. */
   owner: StackGitOwner,
   setAtMs: z.int(),

@@ -148,6 +148,7 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   silence: text('a silence', 'un silence'),
   silences: text('silences', 'les silences'),
   preview: text('a preview', 'une preview'),
+  previewPassword: text('the password of previews', 'le mot de passe des previews'),
   previews: text('the previews of a stack', 'les previews d’une stack'),
   sopsKey: text('a SOPS key', 'une clé SOPS'),
   sopsKeys: text('SOPS keys', 'les clés SOPS'),

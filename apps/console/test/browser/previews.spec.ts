@@ -167,6 +167,9 @@ test('a branch of a real repository gets a preview, whose stack opens', async ({
     await page.keyboard.press('Enter');
     const row = page.getByRole('list', { name: 'Previews' }).getByRole('listitem');
     await expect(row.getByRole('link', { name: /shop-next\.preview/ })).toBeVisible({ timeout: 20_000 });
+    await page.getByRole('button', { name: 'Show password' }).click();
+    const { password } = await manager.admin.call('getPreviewPassword', { params: { stack: 'shop' } });
+    await expect(page.getByText(password)).toBeVisible();
     await row.getByRole('link', { name: /^Stack/ }).click();
     await expect(page.getByRole('heading', { name: 'previews--shop-next', level: 1 })).toBeVisible();
     expect(faults).toEqual([]);

@@ -32,7 +32,7 @@ const sleepingStacks = (tx: ReadTx): ReadonlySet<string | undefined> =>
   new Set(tx.list('service').flatMap(({ sleeping, spec }) => (sleeping ? [spec.labels?.[STACK_LABEL]] : [])));
 
 function toSettingsView(settings: PreviewSettings): NonNullable<PreviewsView['settings']> {
-  const { variables, forge, owner, setAtMs: _time, ...options } = settings;
+  const { variables, forge, owner, password: _password, setAtMs: _time, ...options } = settings;
   return defined({
     ...options,
     variableNames: Object.keys(variables).sort(),

@@ -53,6 +53,8 @@ const PreviewsPatch = z
     paths: shape.paths.nullable(),
     basicAuth: shape.basicAuth.nullable(),
     seed: shape.seed.nullable(),
+    /** Generates a new password. */
+    resetPassword: z.literal(true),
     /** Sets variables, or removes them with null. The others keep their values. */
     variableChanges: z.record(shape.variables.keyType, shape.variables.valueType.nullable()),
     /** A token for the API of the Git server. Pull requests need one. */
@@ -96,6 +98,14 @@ export const previewEndpoints = {
     response: changed,
     example: { domain: 'preview.example.com', token: 'TOKEN' },
   }),
+  getPreviewPassword: endpoint({
+    ...common,
+    method: 'GET',
+    path: '/stacks/:stack/previews/password',
+    summary: 'Get the generated password of the previews of a stack',
+    params: StackParams,
+    response: z.strictObject({ user: z.string(), password: z.string() }),
+  }),
   disablePreviews: endpoint({
     ...common,
     method: 'DELETE',
@@ -116,7 +126,7 @@ export const previewEndpoints = {
     ...common,
     method: 'POST',
     path: '/stacks/:stack/previews/:preview/approve',
-    summary: 'Allow one commit of a pull request from a fork to be built and deployed',
+    summary: 'Allow one commit of a pull request from a fork or a bot to be built and deployed',
     params: PreviewParams,
     body: z.strictObject({
       /** The commit that was reviewed. The request fails if the pull request has another one by now. */

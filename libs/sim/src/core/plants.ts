@@ -141,7 +141,7 @@ export const PLANTS = {
   previews: [
     'hideFork',
     'ignorePreviewMaximum',
-    'emptyListInOutage',
+    'trustShortList',
     'deleteSourceVolume',
     'skipScrub',
     'reportSuccessEarly',

@@ -41,7 +41,7 @@ interface Access {
   readonly signal: AbortSignal;
 }
 
-/** A Git server with an API. While faults are injected, it is slow, has outages, limits the rate and loses responses. */
+/** A Git server with an API. While faults are injected, it is slow, has outages, limits the rate, loses responses and sends short lists. */
 export class FakeForge {
   readonly heads: Head[] = [];
   readonly commits = new Map<string, Commit>();
@@ -84,10 +84,12 @@ export class FakeForge {
     const { plant } = this.#context;
     return {
       verify: () => Promise.resolve(),
-      listPullRequests: () => {
-        const list = this.#call(access, 'api', () => this.heads.flatMap((head) => this.#requestOf(head)));
-        return plant === 'emptyListInOutage' ? list.catch(() => []) : list;
-      },
+      listPullRequests: () =>
+        this.#call(access, 'api', () => this.#listed().flatMap((head) => this.#requestOf(head))),
+      stateOfRequest: (number) =>
+        this.#call(access, 'api', () =>
+          this.heads[number - 1]?.isOpen === true && plant !== 'trustShortList' ? 'open' : 'closed',
+        ),
       setStatus: (id, status) => this.#call(access, 'api', () => this.#setStatus(id, status)),
       // As in the real client, the search and the write are separate requests.
       upsertComment: async (number, { body, id }) => {
@@ -106,8 +108,22 @@ export class FakeForge {
     };
   }
 
+  /** While faults are injected, some lists are short or empty. */
+  #listed(): Head[] {
+    const { world, random } = this.#context;
+    return world.isSafetyPhase && random.chance(0.15) ? this.heads.slice(0, random.nextInt(3)) : this.heads;
+  }
+
   #requestOf({ number, branch, commit, isOpen, isFork }: Head): PullRequest | [] {
-    const fixed = { title: '', author: '', url: '', baseBranch: 'main', ref: '', isDraft: false };
+    const fixed = {
+      title: '',
+      author: '',
+      url: '',
+      baseBranch: 'main',
+      ref: '',
+      isBot: false,
+      isDraft: false,
+    };
     return number === undefined || !isOpen
       ? []
       : { ...fixed, number, branch, sha: commit, isFork: isFork && this.#context.plant !== 'hideFork' };
@@ -123,7 +139,7 @@ export class FakeForge {
   }
 
   branches(access: Access): Promise<ReadonlyMap<string, string>> {
-    const listed = (): Head[] => this.heads.filter(({ isOpen, isFork }) => isOpen && !isFork);
+    const listed = (): Head[] => this.#listed().filter(({ isOpen, isFork }) => isOpen && !isFork);
     return this.#call(access, 'git', () => new Map(listed().map(({ branch, commit }) => [branch, commit])));
   }
 
@@ -133,7 +149,13 @@ export class FakeForge {
 
   connect(access: Access): Repository {
     return {
-      find: (ref = '') => Promise.resolve({ name: ref, commit: ref }),
+      find: async (ref = '') => {
+        const head = this.heads.find(({ branch }) => ref === `refs/heads/${branch}`);
+        if (head !== undefined && !(await this.#call(access, 'git', () => head.isOpen))) {
+          throw new SwarmError('not_found', `the repository has no branch ${ref}`);
+        }
+        return { name: ref, commit: ref };
+      },
       fetch: ({ commit }) => this.fetch(access, commit).then(() => commitOf(Number(commit))),
       read: (commit, paths) => {
         const data = new TextEncoder().encode(composeFileOf(commit, this.commits.get(commit)?.defect));

@@ -38,6 +38,7 @@ export class PreviewChecker implements ForgeObserver {
   readonly #counts = { removedPreviews: 0, scrubbedPreviews: 0, stateRestores: 0 };
   /** The previews whose data a restored state may not know. */
   readonly #orphans = new Set<string>();
+  readonly #scrubCommands = new Set<string>();
   readonly #admitted = new Set<string>();
   /** The settings after each of the latest entries. */
   #settings: readonly (PreviewSettings | undefined)[] = [];
@@ -80,6 +81,13 @@ export class PreviewChecker implements ForgeObserver {
     if (service.endsWith('_app')) {
       this.#startedCommits.add(commit);
     }
+    const stored = [...this.#disks.of(nodeId).volumes.values()];
+    const original = stored.find(
+      ({ name, writes }) => stackOf(name) === stackOf(service) && writes.includes(PERSONAL_DATA),
+    );
+    if (commit !== SOURCE_COMMIT.id && original !== undefined && !this.#orphans.has(stackOf(service))) {
+      throw new Violation('anytime_scrubComesFirst', `commit ${commit} could mount ${original.name}`);
+    }
     for (const name of volumes) {
       if (name === SOURCE_VOLUME && service !== `${SOURCE}_db`) {
         throw new Violation('anytime_sourceIsUntouched', `${service} mounts ${name}`);
@@ -108,6 +116,7 @@ export class PreviewChecker implements ForgeObserver {
   onApplied(tx: ReadTx, events: readonly StoreEvent[]): void {
     if (tx.byName('stack', SOURCE) !== undefined) {
       this.#settings = [...this.#settings.slice(-ENTRIES_IN_FLIGHT), previewSettingsOf(tx, SOURCE)];
+      this.#settings.forEach((each) => each?.seed?.scrub && this.#scrubCommands.add(each.seed.scrub.command));
       this.#wasDisabled ||= this.#settings.includes(undefined);
     }
     events.forEach((event) => this.#onEvent(tx, event));
@@ -141,10 +150,14 @@ export class PreviewChecker implements ForgeObserver {
   }
 
   #checkSeed(tx: ReadTx, before: Preview | undefined, { id, seed }: Preview): void {
-    if (seed?.phase === 'restoring' && before?.seed === undefined && tx.byName('stack', id) !== undefined) {
+    if (
+      seed?.phase === 'restoring' &&
+      before?.seed?.phase !== 'restoring' &&
+      tx.byName('stack', id) !== undefined
+    ) {
       throw new Violation('anytime_scrubComesFirst', `the restore for ${id} started after its deployment`);
     }
-    this.#counts.scrubbedPreviews += Number(seed?.phase === 'ready' && before?.seed?.phase === 'scrubbing');
+    this.#counts.scrubbedPreviews += Number(seed?.phase === 'ready' && before?.seed?.phase === 'cleaning');
   }
 
   #checkRemoval(before: Preview | undefined, preview: Preview): void {
@@ -165,6 +178,8 @@ export class PreviewChecker implements ForgeObserver {
         return removal.sinceMs - preview.activeAtMs >= (settings?.expireAfterMs ?? Infinity);
       case 'manual':
         return this.removedByUsers.has(preview.id);
+      case 'outdated':
+        return settings?.seed !== undefined && this.#scrubCommands.size > 1;
       case 'unscrubbed':
         return removal.error?.includes(OUTAGE_MESSAGE) !== true;
     }

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 
-import type { PreviewPorts } from '@skep/controlplane/previews';
+import type { PreviewPorts, ScrubStep } from '@skep/controlplane/previews';
 import { StackDeployer, inProcessStackPorts, type Requester } from '@skep/controlplane/stacks';
 import { SwarmError, defined } from '@skep/kernel';
 import type { Preview } from '@skep/model';
@@ -15,6 +15,9 @@ import { SOURCE, SOURCE_VOLUME, delay } from './fake-forge.ts';
 import { PERSONAL_DATA, type PreviewChecker } from './preview-checker.ts';
 
 const CALLER: Requester = { actor: { name: 'system', from: 'sim', via: 'system' }, requestId: 'previews' };
+
+/** The write of the scrub command. */
+const SCRUBBED = -2;
 
 interface Parts extends ExtensionContext {
   readonly manager: ManagerParts;
@@ -61,8 +64,8 @@ export function previewPorts(parts: Parts): PreviewPorts<Requester> {
         { backup: 'backup', node: world.hosts.at(-1)?.nodeId ?? '', name: SOURCE_VOLUME, stack: SOURCE },
       ];
     },
-    exec: (taskId) => scrub(parts, taskId),
-    deleteData: (preview) => deleteData(parts, preview),
+    exec: (taskId, step) => scrub(parts, taskId, step),
+    deleteData: (preview, only) => deleteData(parts, preview, only),
   };
 }
 
@@ -93,27 +96,42 @@ async function build(parts: Parts, commit: string, tags: readonly string[]): Pro
   return undefined;
 }
 
-/** The command removes the personal data from the volumes of its own container. */
-function scrub({ world, random, plant, manager, disks }: Parts, taskId: string): Promise<string | undefined> {
+/**
+ * The scrub command deletes the personal data, but its bytes stay in the volume, as in a database. Only the dump leaves
+ * them out.
+ */
+function scrub(parts: Parts, taskId: string, { name }: ScrubStep): Promise<string | undefined> {
+  const { world, random, plant, manager, disks } = parts;
   const nodeId = manager.ports.view((tx) => tx.get('task', taskId)?.nodeId) ?? '';
   const effect = (): string | undefined => {
     const container = world.hostOf(nodeId).agent.engine.running.find((each) => each.taskId === taskId);
-    if (container === undefined || (world.isSafetyPhase && random.chance(0.1))) {
+    if (container === undefined || (name === 'scrub command' && world.isSafetyPhase && random.chance(0.1))) {
       return 'exit code 1';
     }
-    for (const name of plant === 'skipScrub' ? [] : container.volumes) {
-      const { writes } = disks.of(nodeId).open(name);
-      writes.splice(0, writes.length, ...writes.filter((write) => write !== PERSONAL_DATA));
+    const writesOf = (pattern: RegExp): number[] =>
+      disks.of(nodeId).open(container.volumes.find((each) => pattern.test(each)) ?? '').writes;
+    const [data, result] = [writesOf(/_data/), writesOf(/result$/)];
+    if (name === 'scrub command' && plant !== 'skipScrub') {
+      data.push(SCRUBBED);
+    } else if (name === 'dump') {
+      result.push(...data.filter((write) => write !== PERSONAL_DATA || !data.includes(SCRUBBED)));
+    } else if (name === 'load') {
+      data.push(...result);
     }
     return undefined;
   };
-  return disks.sessions.call(manager, { nodeId, workMs: random.nextInt(2_000), effect });
+  return disks.sessions.call(manager, { nodeId, workMs: random.nextInt(300), effect });
 }
 
 /** Follows `deletePreviewData` of the manager. The images are not on a node, so no outage leaves one behind. */
-async function deleteData(parts: Parts, { id, images = [] }: Preview): Promise<void> {
+async function deleteData(
+  parts: Parts,
+  { id, images = [] }: Preview,
+  only?: (volume: string) => boolean,
+): Promise<void> {
   const { world, plant, manager, disks, checker } = parts;
-  const isOwn = (name: string): boolean => plant === 'deleteSourceVolume' || name.startsWith(`${id}_`);
+  const isOwn = (name: string): boolean =>
+    plant === 'deleteSourceVolume' || (name.startsWith(`${id}_`) && only?.(name) !== false);
   const responses = await Promise.all(
     world.hosts.map(async ({ nodeId }) => {
       const effect = (): string[] => [...disks.of(nodeId).volumes.keys()].filter(isOwn);
@@ -126,7 +144,7 @@ async function deleteData(parts: Parts, { id, images = [] }: Preview): Promise<v
       await disks.request(manager, nodeId, { ask: 'removeVolume', volume, withEndedTasks: true });
     }
   }
-  if (plant !== 'keepPreviewImages') {
+  if (plant !== 'keepPreviewImages' && only === undefined) {
     images.forEach((image) => checker.images.delete(image));
   }
   const silent = responses.flatMap(({ nodeId, names }) => (names === undefined ? nodeId : []));

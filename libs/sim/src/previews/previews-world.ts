@@ -147,6 +147,7 @@ class PreviewsExtension implements WorldExtension {
 
   #drawSettings(): PreviewSettings {
     const { random } = this.#context;
+    const command = random.chance(0.2) ? 'scrub more' : 'scrub';
     return defined<PreviewSettings>({
       domain: 'preview.example.com',
       project: PROJECT,
@@ -156,7 +157,8 @@ class PreviewsExtension implements WorldExtension {
       maxCount: 1 + random.nextInt(4),
       expireAfterMs: random.chance(0.2) ? 60_000 : 86_400_000,
       sleepAfterMs: 0,
-      seed: random.chance(0.5) ? { stack: SOURCE, scrub: { service: 'db', command: 'scrub' } } : undefined,
+      seed: random.chance(0.5) ? { stack: SOURCE, scrub: { service: 'db', command } } : undefined,
+      password: random.chance(0.8) ? 'first' : 'second',
       owner: OWNER,
       setAtMs: 0,
     });

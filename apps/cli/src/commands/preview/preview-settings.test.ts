@@ -18,9 +18,22 @@ test.each<[SettingFlags, object]>([
   [{ env: ['B=x=y'], envRm: ['A'] }, { variableChanges: { A: null, B: 'x=y' } }],
   [{ seed: 'staging' }, { seed: { stack: 'staging', scrub } }],
   [{ scrubService: 'web' }, { seed: { stack: 'shop', scrub: { ...scrub, service: 'web' } } }],
-  [{ scrub: false }, { seed: { stack: 'shop' } }],
+  [
+    { scrub: false, seedVolume: ['data'] },
+    { seed: { stack: 'shop', volumes: ['data'], isUnscrubbed: true } },
+  ],
+  [
+    { scrubDump: 'a', scrubLoad: 'b' },
+    { seed: { stack: 'shop', scrub: { ...scrub, dump: 'a', load: 'b' } } },
+  ],
 ])('%j changes only %j', (flags, patch) => {
   expect(toPatch(flags, STORED)).toEqual(patch);
+});
+
+test('--no-scrub applies only to the stack that it was given for', () => {
+  const stored = { variableNames: [], seed: { stack: 'demo', isUnscrubbed: true as const } };
+  expect(toPatch({ seedVolume: ['data'] }, stored).seed).toMatchObject({ isUnscrubbed: true });
+  expect(toPatch({ seed: 'shop' }, stored).seed).toEqual({ stack: 'shop' });
 });
 
 test.each<[SettingFlags, RegExp]>([

@@ -26,8 +26,13 @@ export interface SettingFlags {
   readonly max?: string;
   readonly expireAfter?: string;
   readonly sleepAfter?: string;
+  readonly public?: boolean;
+  readonly resetPassword?: true;
   readonly basicAuth?: string | false;
   readonly seed?: string | false;
+  readonly seedVolume?: string[] | false;
+  readonly scrubDump?: string | false;
+  readonly scrubLoad?: string;
   readonly scrubService?: string;
   readonly scrub?: string | false;
 }
@@ -55,47 +60,69 @@ export function addSettingFlags(command: Command): Command {
     .option('--expire-after <duration>', 'remove a preview this long after its last push (default: 7d)')
     .option('--sleep-after <duration>', 'idle time until a preview sleeps, or 0 for never (default: 15m)')
     .option('--basic-auth <name>', "secret of the previews' project with user:password lines")
-    .option('--no-basic-auth', 'require no password')
-    .option('--seed <name>', 'start the volumes from the latest backup of this stack')
+    .option('--no-basic-auth', 'use the generated password')
+    .option('--reset-password', 'generate a new password')
+    .option('--public', 'serve the previews without a password')
+    .option('--no-public', 'require a password (default)')
+    .option('--seed <name>', 'start from the latest backup of this stack; requires --scrub or --no-scrub')
     .option('--no-seed', 'start with empty volumes')
+    .option('--seed-volume <name>', 'set the volumes whose files previews get (repeatable)', collect)
+    .option('--no-seed-volume', 'give previews only the databases of the scrub')
     .option('--scrub <text>', 'shell command that removes personal data from the restored volumes')
     .option('--scrub-service <name>', 'service of the Compose file in which that command runs')
-    .option('--no-scrub', 'use the restored data unchanged');
+    .option('--scrub-dump <text>', 'shell command that writes the scrubbed data to stdout')
+    .option('--scrub-load <text>', 'shell command that loads that data from stdin into the new volumes')
+    .option('--no-scrub-dump', 'use the built-in dump and load for PostgreSQL, MySQL and MariaDB')
+    .option('--no-scrub', 'give previews the original data of the named volumes');
 }
 
 const orNull = <T>(value: T | false | undefined): T | null | undefined => (value === false ? null : value);
 const durationOf = (text: string | undefined): number | undefined =>
   text === undefined ? undefined : Math.round(unwrap(parseDurationMs(text)));
 
-/** A new stack keeps the stored scrub command, so that no change exposes personal data by omission. */
-function seedOf({ seed, scrub, scrubService }: SettingFlags, stored: PreviewOptions['seed']): Patch['seed'] {
-  if (seed === undefined && scrub === undefined && scrubService === undefined) {
+type Seed = NonNullable<PreviewOptions['seed']>;
+
+/** A new stack keeps the stored scrub command, but not `--no-scrub`, so that no change exposes personal data by omission. */
+function seedOf(flags: SettingFlags, stored: Seed | undefined): Patch['seed'] {
+  const { seed, seedVolume, scrub, scrubService, scrubDump, scrubLoad } = flags;
+  const details = [seedVolume, scrub, scrubService, scrubDump, scrubLoad];
+  if (seed === undefined && details.every((each) => each === undefined)) {
     return undefined;
   }
   const stack = seed ?? stored?.stack;
   if (stack === false || stack === undefined) {
-    if (typeof scrub === 'string' || scrubService !== undefined) {
-      throw new SwarmError('invalid_argument', '--scrub and --scrub-service require --seed');
+    if (details.some((each) => each !== undefined && each !== false)) {
+      throw new SwarmError('invalid_argument', '--seed-volume and the --scrub options require --seed');
     }
     return null;
   }
-  return defined({
+  return changedSeed(stack, flags, stored);
+}
+
+function changedSeed(stack: string, flags: SettingFlags, stored: Seed | undefined): Seed {
+  const { seedVolume, scrub } = flags;
+  const isStillUnscrubbed = scrub === undefined && stack === stored?.stack && stored.isUnscrubbed === true;
+  return defined<Seed>({
     stack,
-    scrub: scrubOf(scrub ?? stored?.scrub?.command, scrubService ?? stored?.scrub?.service),
+    volumes: seedVolume === false ? undefined : (seedVolume ?? stored?.volumes),
+    scrub: scrub === false ? undefined : scrubOf({ ...flags, scrub }, stored?.scrub),
+    isUnscrubbed: scrub === false || isStillUnscrubbed || undefined,
   });
 }
 
 function scrubOf(
-  command: string | false | undefined,
-  service: string | undefined,
-): NonNullable<PreviewOptions['seed']>['scrub'] {
-  if (command === false || (command ?? service) === undefined) {
+  flags: SettingFlags & { readonly scrub: string | undefined },
+  stored: Partial<NonNullable<Seed['scrub']>> = {},
+): Seed['scrub'] {
+  const { scrub: command = stored.command, scrubService: service = stored.service } = flags;
+  const { scrubDump: dump = stored.dump, scrubLoad: load = stored.load } = flags;
+  if ([command, service, dump, load].every((each) => each === undefined)) {
     return undefined;
   }
   if (command === undefined || service === undefined) {
     throw new SwarmError('invalid_argument', '--scrub and --scrub-service require each other');
   }
-  return { service, command };
+  return dump === false ? { service, command } : defined({ service, command, dump, load });
 }
 
 /** Converts flags to a patch of the stored settings. @throws SwarmError that names the flag. */
@@ -132,6 +159,8 @@ export function toPatch(
     maxCount: flags.max === undefined ? undefined : Number(flags.max),
     expireAfterMs: durationOf(flags.expireAfter),
     sleepAfterMs: durationOf(flags.sleepAfter),
+    isPublic: flags.public,
+    resetPassword: flags.resetPassword,
     basicAuth: orNull(flags.basicAuth),
     seed: seedOf(flags, stored?.seed),
   });

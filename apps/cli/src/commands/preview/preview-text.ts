@@ -36,7 +36,7 @@ function notesOf(
   nowMs: number,
 ): string[] {
   const ofItems = items.flatMap(({ name, state, commit, pullRequest, error: failure }) => {
-    const command = `swarm preview approve --commit ${commit.slice(0, 12)} ${stack} ${String(pullRequest?.number)}`;
+    const command = `swarm preview approve --commit ${commit.slice(0, 12)} ${stack} ${String(pullRequest?.number ?? name)}`;
     const approval =
       state === 'awaitingApproval' ? [`Review ${pullRequest?.url ?? name}, then run: ${command}`] : [];
     return failure === undefined ? approval : [`${name}: ${failure}`];
@@ -73,6 +73,13 @@ export function printPreviews(stack: string, view: PreviewsView, options: ListOp
   notesOf(stack, view, nowMs).forEach(note);
 }
 
+function passwordText({ isPublic, basicAuth }: NonNullable<PreviewsView['settings']>): string {
+  if (isPublic === true) {
+    return 'none (public)';
+  }
+  return basicAuth === undefined ? 'generated' : `secret ${basicAuth}`;
+}
+
 export function formatSettings(settings: NonNullable<PreviewsView['settings']>): string {
   const { forge, baseBranch, branches, seed, sleepAfterMs } = settings;
   const rows = {
@@ -86,10 +93,11 @@ export function formatSettings(settings: NonNullable<PreviewsView['settings']>):
     Maximum: String(settings.maxCount),
     'Expire after': formatDurationMs(settings.expireAfterMs),
     'Sleep after': sleepAfterMs === 0 ? 'never' : formatDurationMs(sleepAfterMs),
-    Password: settings.basicAuth === undefined ? 'none' : `secret ${settings.basicAuth}`,
+    Password: passwordText(settings),
     Data:
       seed &&
       `latest backup of ${seed.stack}, ${seed.scrub ? `scrubbed in ${seed.scrub.service}` : 'not scrubbed'}`,
+    Volumes: seed?.volumes?.join(', '),
     'Deployed for': settings.owner,
   };
   return Object.entries(rows)

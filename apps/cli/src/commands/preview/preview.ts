@@ -47,10 +47,8 @@ function registerSettings(group: Command): void {
       const body = toPatch(options, (await client.call('listPreviews', { params })).settings);
       const { settings, error } = (await client.call('updatePreviews', { params, body })).item;
       print(settings === null ? stack : formatSettings(settings));
-      if (settings?.seed !== undefined && settings.seed.scrub === undefined) {
-        note(
-          'warning: the code of every preview can read the data of the backup; remove personal data with --scrub',
-        );
+      if (settings !== null && settings.isPublic !== true && settings.basicAuth === undefined) {
+        note(`Show their password with: swarm preview password ${stack}`);
       }
       note(error === undefined ? `List them with: swarm preview ls ${stack}` : `warning: ${error}`);
     });
@@ -66,6 +64,14 @@ function registerSettings(group: Command): void {
       } else {
         printObject(settings, format);
       }
+    });
+  group
+    .command('password <stack>')
+    .description('show the user and the generated password of the previews of a stack')
+    .examples('swarm preview password shop')
+    .handle(async ({ connection: { client }, args: [stack = ''] }) => {
+      const { user, password } = await client.call('getPreviewPassword', { params: { stack } });
+      print(`${user}:${password}`);
     });
   group
     .command('disable <stack>')
@@ -86,7 +92,7 @@ function registerSettings(group: Command): void {
 function registerChanges(group: Command): void {
   group
     .command('approve <stack> <preview>')
-    .description('allow one commit of a pull request from a fork to be built and deployed')
+    .description('allow one commit of a pull request from a fork or a bot to be built and deployed')
     .examples('swarm preview approve --commit 4f2a9c1 shop 12')
     .requiredOption('--commit <id>', 'the commit that you have reviewed')
     .waitOptions('for the deployment')

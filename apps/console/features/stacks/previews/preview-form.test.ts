@@ -43,6 +43,15 @@ test('reports values that are out of range, and half of a scrub', () => {
   expect(invalidFields({ ...initial, ...typed }, true)).toEqual(Object.keys(typed));
 });
 
+test('a seed needs a scrub, or the explicit choice of original data with its volumes', () => {
+  const form = { ...initial, scrubService: '', scrubCommand: '' };
+  expect(invalidFields(form, true)).toEqual(['scrubService', 'scrubCommand']);
+  expect(invalidFields({ ...form, isUnscrubbed: true }, true)).toEqual(['seedVolumes']);
+  expect(
+    commandOf('shop', patchOf({ ...form, isUnscrubbed: true, seedVolumes: 'data', isPublic: true }, initial)),
+  ).toBe('swarm preview enable --public --seed shop --seed-volume data --no-scrub shop');
+});
+
 test('only http and https URLs become links', () => {
   const urls = ['https://a.example.com/1', 'data:text/html,a', '//a.example.com', 'https://', undefined];
   expect(urls.flatMap((url) => webUrlOf(url) ?? [])).toEqual(['https://a.example.com/1']);

@@ -7,6 +7,7 @@ import { valuesOf, variablesProblem } from '../git/git-form.ts';
 
 export type PreviewSettings = NonNullable<PreviewsView['settings']>;
 type Patch = BodyOf<'updatePreviews'>;
+type Seed = NonNullable<Patch['seed']>;
 
 const DAY_MS = 86_400_000;
 
@@ -25,8 +26,11 @@ const INITIAL = {
   sleepAfterMs: '15m',
   basicAuth: '',
   seed: '',
+  seedVolumes: '',
   scrubService: '',
   scrubCommand: '',
+  scrubDump: '',
+  scrubLoad: '',
 };
 
 /** The text fields are named after the fields of the request, so its errors appear at them. */
@@ -35,12 +39,22 @@ export type TextKey = keyof typeof INITIAL;
 export interface PreviewForm extends Readonly<Record<TextKey, string>> {
   readonly pullRequests: boolean;
   readonly forge: NonNullable<Patch['forge']> | 'auto';
+  readonly isPublic: boolean;
+  readonly isPasswordReset: boolean;
+  readonly isUnscrubbed: boolean;
   readonly isTokenRemoved: boolean;
   readonly removedVariables: readonly string[];
 }
 
 export function formOf(settings: PreviewSettings | null): PreviewForm {
-  const empty = { ...INITIAL, isTokenRemoved: false, removedVariables: [] };
+  const empty = {
+    ...INITIAL,
+    isPublic: false,
+    isPasswordReset: false,
+    isUnscrubbed: false,
+    isTokenRemoved: false,
+    removedVariables: [],
+  };
   if (settings === null) {
     return { ...empty, pullRequests: true, forge: 'auto' };
   }
@@ -54,7 +68,6 @@ export function formOf(settings: PreviewSettings | null): PreviewForm {
     basicAuth = '',
     paths = [],
   } = settings;
-  const { service = '', command = '' } = seed?.scrub ?? {};
   return {
     ...empty,
     domain,
@@ -69,21 +82,54 @@ export function formOf(settings: PreviewSettings | null): PreviewForm {
     maxCount: String(settings.maxCount),
     expireAfterMs: durationText(settings.expireAfterMs),
     sleepAfterMs: settings.sleepAfterMs === 0 ? '0' : durationText(settings.sleepAfterMs),
-    seed: seed?.stack ?? '',
+    isPublic: settings.isPublic === true,
+    ...(seed && seedFieldsOf(seed)),
+  };
+}
+
+function seedFieldsOf({ stack, volumes = [], scrub, isUnscrubbed }: Seed) {
+  const { service = '', command = '', dump = '', load = '' } = scrub ?? {};
+  return {
+    seed: stack,
+    seedVolumes: volumes.join(' '),
+    isUnscrubbed: isUnscrubbed === true,
     scrubService: service,
     scrubCommand: command,
+    scrubDump: dump,
+    scrubLoad: load,
   };
 }
 
 const orNull = (text: string): string | null => (text.trim() === '' ? null : text.trim());
 
-function seedOf({
-  seed,
-  scrubService,
-  scrubCommand: command,
-}: PreviewForm): NonNullable<Patch['seed']> | null {
-  const [stack, service] = [orNull(seed), orNull(scrubService)];
-  return stack === null ? null : { stack, ...(service !== null && { scrub: { service, command } }) };
+const wordsOf = (text: string): string[] => text.split(/\s+/).filter((word) => word !== '');
+
+function seedOf(form: PreviewForm): Seed | null {
+  const { scrubCommand: command, scrubDump: dump, scrubLoad: load } = form;
+  const [stack, volumes] = [orNull(form.seed), wordsOf(form.seedVolumes)];
+  const scrub = {
+    service: form.scrubService.trim(),
+    command,
+    ...(orNull(dump + load) !== null && { dump, load }),
+  };
+  return stack === null
+    ? null
+    : {
+        stack,
+        ...(volumes.length > 0 && { volumes }),
+        ...(form.isUnscrubbed ? { isUnscrubbed: true } : { scrub }),
+      };
+}
+
+function seedChecks(seed: Seed | null) {
+  const { scrub, volumes, isUnscrubbed } = seed ?? {};
+  return [
+    ['seedVolumes', isUnscrubbed !== true || volumes !== undefined],
+    ['scrubService', scrub?.service !== ''],
+    ['scrubCommand', scrub?.command.trim() !== ''],
+    ['scrubDump', scrub?.dump?.trim() !== ''],
+    ['scrubLoad', scrub?.load?.trim() !== ''],
+  ] as const;
 }
 
 function requestOf(form: PreviewForm) {
@@ -96,14 +142,16 @@ function requestOf(form: PreviewForm) {
     token: form.isTokenRemoved ? null : (orNull(form.token) ?? undefined),
     forge: form.forge === 'auto' ? undefined : form.forge,
     apiUrl: orNull(form.apiUrl) ?? undefined,
-    branches: form.branches.split(/\s+/).filter((branch) => branch !== ''),
+    branches: wordsOf(form.branches),
     baseBranch: orNull(form.baseBranch),
     paths: paths.length === 0 ? null : paths,
     variableChanges: { ...Object.fromEntries(removed), ...valuesOf(form.variableChanges) },
     maxCount: Number(form.maxCount),
     expireAfterMs: durationIn(form.expireAfterMs, 60_000, 365 * DAY_MS),
     sleepAfterMs: durationIn(form.sleepAfterMs, 0, 0) ?? durationIn(form.sleepAfterMs, 10_000, 7 * DAY_MS),
-    basicAuth: orNull(form.basicAuth),
+    isPublic: form.isPublic,
+    resetPassword: form.isPasswordReset || undefined,
+    basicAuth: form.isPublic ? null : orNull(form.basicAuth),
     seed: seedOf(form),
   } satisfies Patch;
 }
@@ -148,10 +196,18 @@ export function commandOf(stack: string, { seed, variableChanges = {}, ...patch 
     flag('max', patch.maxCount),
     flag('expire-after', duration(patch.expireAfterMs)),
     flag('sleep-after', duration(patch.sleepAfterMs)),
+    flag('public', patch.isPublic),
+    flag('reset-password', patch.resetPassword),
     flag('basic-auth', patch.basicAuth),
     flag('seed', seed && seed.stack),
     seed
-      ? [...flag('scrub', seed.scrub?.command ?? null), ...flag('scrub-service', seed.scrub?.service)]
+      ? [
+          list('seed-volume', seed.volumes ?? null),
+          flag('scrub', seed.isUnscrubbed === true ? null : seed.scrub?.command),
+          flag('scrub-service', seed.scrub?.service),
+          flag('scrub-dump', seed.scrub && (seed.scrub.dump ?? null)),
+          flag('scrub-load', seed.scrub?.load),
+        ].flat()
       : [],
     stack,
   ]
@@ -163,7 +219,6 @@ export function commandOf(stack: string, { seed, variableChanges = {}, ...patch 
 export function invalidFields(form: PreviewForm, hasStoredToken: boolean) {
   const { domain, token, branches, project, maxCount, expireAfterMs, sleepAfterMs, seed } = requestOf(form);
   const hasToken = token === undefined ? hasStoredToken : token !== null;
-  const [hasService, hasCommand] = [form.scrubService.trim() !== '', form.scrubCommand.trim() !== ''];
   const checks = [
     ['domain', /^[^\s*/:]+$/.test(domain)],
     ['token', hasToken || !form.pullRequests],
@@ -177,9 +232,7 @@ export function invalidFields(form: PreviewForm, hasStoredToken: boolean) {
       variablesProblem(form.variableChanges) === undefined &&
         form.variableChanges.split('\n').every((line) => /^\s*($|\w+=)/.test(line)),
     ],
-    // Half of a scrub must not be dropped, because the previews would then get the original data.
-    ['scrubService', seed === null || hasService || !hasCommand],
-    ['scrubCommand', seed === null || hasCommand || !hasService],
+    ...seedChecks(seed),
   ] as const;
   return checks.filter(([, isValid]) => !isValid).map(([field]) => field);
 }

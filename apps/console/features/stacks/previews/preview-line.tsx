@@ -136,7 +136,10 @@ function Actions({ stack, item, onChanged }: PreviewProps) {
   const redeploy = useMutation(() => syncedCall('redeployPreview', { params }).finally(onChanged));
   // The commit is that of the click, so a push cannot replace it while the dialog is open.
   const approval = useConfirmation((commit: string) => ({
-    title: t('approveTitle', { number: String(pullRequest?.number) }),
+    title:
+      pullRequest === undefined
+        ? t('approveBranchTitle', { branch })
+        : t('approveTitle', { number: String(pullRequest.number) }),
     text: t('approveText'),
     confirm: t('confirmApprove'),
     tone: 'primary',
@@ -144,9 +147,9 @@ function Actions({ stack, item, onChanged }: PreviewProps) {
     act: () => syncedCall('approvePreview', { params, body: { commit } }).finally(onChanged),
     children: (
       <>
-        <Banner tone="warn">{t('forkWarning')}</Banner>
+        <Banner tone="warn">{t(pullRequest?.isFork === true ? 'forkWarning' : 'botWarning')}</Banner>
         <Facts>
-          <Fact name={t('author')}>{pullRequest?.author}</Fact>
+          {pullRequest === undefined ? null : <Fact name={t('author')}>{pullRequest.author}</Fact>}
           <Fact name={t('branch')}>
             <code>{branch}</code>
           </Fact>

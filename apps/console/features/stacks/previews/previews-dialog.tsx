@@ -109,6 +109,19 @@ function AdvancedFields({ settings, form, bind, change }: AdvancedFieldsProps) {
           text,
         )}
       </div>
+      <Checkbox
+        label={t('public')}
+        hint={t('publicHint')}
+        checked={form.isPublic}
+        onChange={(isPublic) => change({ isPublic })}
+      />
+      {settings === null || form.isPublic || form.basicAuth.trim() !== '' ? null : (
+        <Checkbox
+          label={t('resetPassword')}
+          checked={form.isPasswordReset}
+          onChange={(isPasswordReset) => change({ isPasswordReset })}
+        />
+      )}
       {text('apiUrl')}
       {settings?.forge === undefined ? null : (
         <Checkbox
@@ -134,8 +147,21 @@ function AdvancedFields({ settings, form, bind, change }: AdvancedFieldsProps) {
       {text('seed')}
       {form.seed.trim() === '' ? null : (
         <>
-          {text('scrubService')}
-          <TextAreaField {...bind('scrubCommand')} rows={2} />
+          {text('seedVolumes')}
+          <Checkbox
+            label={t('unscrubbed')}
+            hint={t('unscrubbedHint')}
+            checked={form.isUnscrubbed}
+            onChange={(isUnscrubbed) => change({ isUnscrubbed })}
+          />
+          {form.isUnscrubbed ? null : (
+            <>
+              {text('scrubService')}
+              {(['scrubCommand', 'scrubDump', 'scrubLoad'] as const).map((key) => (
+                <TextAreaField key={key} {...bind(key)} rows={2} />
+              ))}
+            </>
+          )}
         </>
       )}
     </>

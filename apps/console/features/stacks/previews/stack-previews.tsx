@@ -18,6 +18,7 @@ import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import type { PreviewSettings } from './preview-form.ts';
 import { PreviewLine } from './preview-line.tsx';
+import { PreviewPassword } from './preview-password.tsx';
 
 const PreviewsDialog = lazyDialog(async () => (await import('./previews-dialog.tsx')).PreviewsDialog);
 
@@ -53,6 +54,8 @@ export function StackPreviews({ stack }: { readonly stack: string }) {
       ) : (
         <Status stack={stack} view={view} settings={settings} onChanged={reload} />
       )}
+      {/* The dialog can change the password. */}
+      {settings === null || isEditing ? null : <PreviewPassword stack={stack} settings={settings} />}
       <InlineProblem error={error} />
       {items.length === 0 ? null : (
         <ul aria-label={t('title')}>

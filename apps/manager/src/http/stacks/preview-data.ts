@@ -7,7 +7,7 @@ import type { Caller } from '../../request/request-context.ts';
 const repositoryOf = (reference: string): string => reference.replace(/@.*/, '').replace(/:[^/:]*$/, '');
 
 /**
- * Deletes the volumes and the images of a preview. An image loses only the preview's names, because a cached build can
+ * Deletes the volumes and the images of a preview, or `only` some volumes. An image loses only the preview's names, because a cached build can
  * give two previews the same one.
  * @throws SwarmError if a volume remains.
  */
@@ -15,8 +15,10 @@ export async function deletePreviewData(
   hosts: HostsService,
   { id, images = [] }: Preview,
   caller: Caller,
+  only?: (volume: string) => boolean,
 ): Promise<void> {
-  const isOwn = ({ name }: { readonly name: string }): boolean => name.startsWith(`${id}_`);
+  const isOwn = ({ name }: { readonly name: string }): boolean =>
+    name.startsWith(`${id}_`) && only?.(name) !== false;
   const { responses, missing } = await hosts.queryAll(undefined, { ask: 'volumes', measure: false });
   for (const { at, response } of responses) {
     for (const { name } of response.filter(isOwn)) {
@@ -25,7 +27,7 @@ export async function deletePreviewData(
     }
   }
   const repositories = new Set(images.map(repositoryOf));
-  for (const { at, response } of images.length === 0
+  for (const { at, response } of images.length === 0 || only !== undefined
     ? []
     : (await hosts.queryAll(undefined, { ask: 'images' })).responses) {
     const references = response.flatMap(({ tags, digests }) => [...tags, ...digests]);

@@ -13,8 +13,15 @@ const VARIABLES_BYTES_MAX = 64 * 1024;
 
 /** Applies a patch to the stored options or the defaults. @throws SwarmError `invalid_argument`. */
 export function patchedOptions({ previews }: StackGit, patch: Patch): PreviewOptions {
-  const { token: _token, forge: _kind, apiUrl: _url, variableChanges = {}, ...fields } = patch;
-  const { forge: _forge, owner: _owner, setAtMs: _time, ...stored } = previews ?? {};
+  const {
+    token: _token,
+    forge: _kind,
+    apiUrl: _url,
+    resetPassword: _reset,
+    variableChanges = {},
+    ...fields
+  } = patch;
+  const { forge: _forge, owner: _owner, password: _password, setAtMs: _time, ...stored } = previews ?? {};
   if (previews === undefined && fields.domain === undefined) {
     throw invalidField('domain', 'previews need a domain, such as preview.example.com', 'required');
   }

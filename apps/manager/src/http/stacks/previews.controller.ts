@@ -4,9 +4,10 @@ import type { BodyOf, PreviewsView, RequestOf, ResponseOf } from '@skep/contract
 import type { ControlPlane } from '@skep/controlplane';
 import type { GitOpsPorts } from '@skep/controlplane/gitops';
 import { encryptCredentials } from '@skep/controlplane/notifications';
-import { SwarmError, defined, isSwarmError, present, type RandomBytes } from '@skep/kernel';
+import { SwarmError, defined, isSwarmError, newObjectId, present, type RandomBytes } from '@skep/kernel';
 import type { Preview, PreviewOptions, PreviewSettings, StackGit } from '@skep/model';
 import { invalidField } from '@skep/orchestrator/control/env';
+import { PREVIEW_USER, generatedPasswordOf } from '@skep/orchestrator/control/previews/preview-access';
 import {
   approvePreview,
   assertPreviewOptions,
@@ -51,6 +52,21 @@ export class PreviewsController {
     return this.#view(params.stack);
   }
 
+  @Handles('getPreviewPassword')
+  password(
+    @Input() { params: { stack } }: RequestOf<'getPreviewPassword'>,
+  ): ResponseOf<'getPreviewPassword'> {
+    const { previews } = this.controlPlane.view((tx) => requireStackGit(tx, stack));
+    const password = previews && generatedPasswordOf(previews);
+    if (password === undefined) {
+      throw new SwarmError(
+        'failed_precondition',
+        `the previews of ${stack} are off or public, or use --basic-auth; see "swarm preview settings ${stack}"`,
+      );
+    }
+    return { user: PREVIEW_USER, password };
+  }
+
   @Handles('updatePreviews')
   async update(
     @Input() { params: { stack: name }, body }: RequestOf<'updatePreviews'>,
@@ -83,7 +99,12 @@ export class PreviewsController {
         createProject(tx, { name: options.project, description: 'Previews of pull requests and branches' });
       }
       const setAtMs = Math.max(tx.nowMs, (previews?.setAtMs ?? 0) + 1);
-      setPreviewSettings(tx, name, defined({ ...options, forge, owner: ownerOf(caller.principal), setAtMs }));
+      const password = (body.resetPassword ? undefined : previews?.password) ?? newObjectId(this.randomBytes);
+      setPreviewSettings(
+        tx,
+        name,
+        defined({ ...options, forge, password, owner: ownerOf(caller.principal), setAtMs }),
+      );
     });
     return this.#synced(name, rev);
   }
@@ -141,7 +162,7 @@ export class PreviewsController {
       if (grantsOf(tx, caller.principal).stack !== undefined) {
         throw new SwarmError(
           'permission_denied',
-          'a token that is limited to one stack cannot approve a fork',
+          'a token that is limited to one stack cannot approve a preview',
         );
       }
       return approvePreview(tx, { ...target, commit, by: caller.actor.name });

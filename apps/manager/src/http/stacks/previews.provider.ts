@@ -58,17 +58,18 @@ function previewPorts(...[git, controlPlane, duties, hosts]: Dependencies): Prev
       controlPlane.view((tx) => assertPermission(tx, git.callerFor(owner).principal, 'cluster.backup'));
       return controlPlane.backups.listCopies();
     },
-    exec: async (taskId, command, signal) =>
+    exec: async (taskId, { script, user }, signal) =>
       runCheck(
         await controlPlane.openStream({
           kind: 'exec',
           taskId,
-          command: ['/bin/sh', '-c', command],
+          command: ['/bin/sh', '-c', script],
+          ...(user !== undefined && { user }),
           tty: false,
         }),
         signal,
       ),
-    deleteData: (preview) => deletePreviewData(hosts, preview, systemCaller(duties.ports)),
+    deleteData: (preview, only) => deletePreviewData(hosts, preview, systemCaller(duties.ports), only),
   };
 }
 

@@ -23,7 +23,8 @@ const RECORDED: Partial<Record<Kind, string>> = {
   config: 'spec',
   stack: `message failureAction git.address git.ref git.paths git.secret git.everyMs git.isPruneOff git.build git.commit
     git.owner.actor git.previews.domain git.previews.project git.previews.branches git.previews.baseBranch
-    git.previews.paths git.previews.basicAuth git.previews.seed.stack git.previews.forge.apiUrl git.previews.owner.actor`,
+    git.previews.paths git.previews.basicAuth git.previews.seed.stack git.previews.seed.volumes
+    git.previews.forge.apiUrl git.previews.owner.actor`,
   user: 'name role locale groups sso.issuer sso.subject sso.email sso.domain sso.suspension',
   apiToken: 'name role ownerId',
   login: 'registry repositories serviceId credentials.username',

@@ -9,14 +9,20 @@ export interface Comment {
   readonly body: string;
 }
 
+/** `authorId` is present if the forge must be asked whether the author is a bot. */
+export type ListedRequest = PullRequest & { readonly authorId?: number | undefined };
+
 /** The parts of an API that differ between forges, for one repository. Paths are relative to the API URL. */
 export interface Dialect extends ApiSettings {
   /** Whether the server chooses the page size. */
   readonly isSizeCapped: boolean;
   readonly pullRequestsPath: string;
-  readonly pullRequest: z.ZodType<PullRequest>;
+  readonly pullRequest: z.ZodType<ListedRequest>;
   readonly comment: z.ZodType<Comment>;
   readonly editMethod: 'PATCH' | 'PUT';
+  pullRequestPath(number: number): string;
+  /** For a forge whose list does not reveal it. */
+  isBotAccount?(api: ForgeApi, id: number): Promise<boolean>;
   commentsPath(number: number): string;
   commentPath(number: number, id: string): string;
   escapeComment?(text: string): string;

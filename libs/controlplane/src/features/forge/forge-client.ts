@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { ACTIONS, Identified, type Dialect } from './dialect.ts';
+import { ACTIONS, Identified, type Dialect, type ListedRequest } from './dialect.ts';
 import { ForgeApi } from './forge-api.ts';
 import type {
   CommitStatus,
@@ -20,6 +20,8 @@ import { commentTextOf, hiddenMarkerOf } from './text.ts';
 const PULL_REQUESTS_MAX = 2000;
 const COMMENTS_MAX = 10_000;
 
+const RequestState = z.object({ state: z.string() });
+
 const DIALECTS: Readonly<Record<ForgeKind, (path: string) => Dialect>> = {
   github: gitHubDialect,
   gitlab: gitLabDialect,
@@ -36,7 +38,9 @@ export function openForge(repository: ForgeRepository, token: string, ports: For
 class ForgeClient implements Forge {
   readonly #api: ForgeApi;
   readonly #dialect: Dialect;
-  readonly #pullRequests: PagedList<PullRequest>;
+  readonly #pullRequests: PagedList<ListedRequest>;
+  /** By account ID. */
+  readonly #isBot = new Map<number, boolean>();
   #refsBySha = new Map<string, string>();
   #accountId: number | undefined;
   #lastUpsert: Promise<unknown> = Promise.resolve();
@@ -66,7 +70,29 @@ class ForgeClient implements Forge {
   async listPullRequests(): Promise<PullRequest[]> {
     const requests = await this.#pullRequests.read();
     this.#refsBySha = new Map(requests.map(({ sha, ref }) => [sha, ref]));
-    return requests;
+    const listed: PullRequest[] = [];
+    for (const { authorId, ...request } of requests) {
+      // A fork needs an approval in any case.
+      const isUnknown = authorId !== undefined && !request.isBot && !request.isFork;
+      listed.push(isUnknown ? { ...request, isBot: await this.#isBotAccount(authorId) } : request);
+    }
+    return listed;
+  }
+
+  async #isBotAccount(id: number): Promise<boolean> {
+    const isBot = this.#isBot.get(id) ?? (await this.#dialect.isBotAccount?.(this.#api, id)) === true;
+    this.#isBot.set(id, isBot);
+    return isBot;
+  }
+
+  async stateOfRequest(number: number): ReturnType<Forge['stateOfRequest']> {
+    const response = await this.#api.send(this.#dialect.pullRequestPath(number));
+    if (response.status === 404) {
+      return 'notFound';
+    }
+    // GitLab also has the state `locked`, during a merge that can fail.
+    const { state } = this.#api.parse(RequestState, response, `read request ${String(number)}`);
+    return state === 'closed' || state === 'merged' ? 'closed' : 'open';
   }
 
   setStatus(sha: string, status: CommitStatus): Promise<void> {

@@ -156,6 +156,31 @@ describe.each([
     ]);
   });
 
+  test('recognizes a bot by its account and by its name', async () => {
+    const by = (id: number, login: string, type: string): object => ({
+      ...requestOf(kind, id),
+      user: { login, type },
+      author: { id, username: login },
+    });
+    const { forge } = await serve(kind, ({ route }) => ({
+      json: route.includes('/users/')
+        ? { bot: route.endsWith('/2') }
+        : [by(1, 'abbot', 'User'), by(2, 'updater', 'Bot'), by(3, 'renovate-bot', 'User')],
+    }));
+    expect((await forge.listPullRequests()).map(({ isBot }) => isBot)).toEqual([false, true, true]);
+  });
+
+  test.each<[Reply, string]>([
+    [{ json: { state: 'closed' } }, 'closed'],
+    [{ json: { state: 'merged' } }, 'closed'],
+    [{ json: { state: 'locked' } }, 'open'],
+    [{ status: 404 }, 'notFound'],
+  ])('a request with the response %j is %s', async (reply, state) => {
+    const { forge, calls } = await serve(kind, () => reply);
+    expect(await forge.stateOfRequest(7)).toBe(state);
+    expect(calls[0]?.route).toMatch(/shop\/(pulls|merge_requests)\/7$/);
+  });
+
   test('uses ETags, and finds a new page after an unchanged full one', async () => {
     let items = requestsOf(kind, 200);
     const { forge, calls } = await serve(kind, (call) => pageOf(kind, items, call));

@@ -27,6 +27,8 @@ export interface PullRequest {
   readonly ref: string;
   /** True unless the head branch is certainly in the base repository. */
   readonly isFork: boolean;
+  /** Whether its author is a bot, as far as the forge or the name reveals it. */
+  readonly isBot: boolean;
   readonly isDraft: boolean;
 }
 
@@ -52,6 +54,8 @@ export interface Forge {
   verify(): Promise<void>;
   /** Returns all open requests, or throws. It never returns a partial list. */
   listPullRequests(): Promise<PullRequest[]>;
+  /** Returns the state of one request. The forge also responds with `notFound` if the token has lost its access. */
+  stateOfRequest(number: number): Promise<'open' | 'closed' | 'notFound'>;
   setStatus(sha: string, status: CommitStatus): Promise<void>;
   /** Creates or edits the one comment with this marker, and returns its ID. */
   upsertComment(number: number, comment: MarkedComment): Promise<string>;

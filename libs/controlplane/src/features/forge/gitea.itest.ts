@@ -87,6 +87,7 @@ test('lists all pages, and treats forks and AGit requests as forks', async () =>
       baseBranch: 'main',
       ref: 'refs/pull/1/head',
       isFork: false,
+      isBot: false,
       isDraft: false,
     },
     expect.objectContaining({ number: 2, author: 'bob', branch: 'fix', isFork: true, isDraft: true }),
@@ -94,6 +95,11 @@ test('lists all pages, and treats forks and AGit requests as forks', async () =>
   ]);
 
   await gitea.closePullRequest(owner, repo, 3);
+  expect(await Promise.all([1, 3, 99].map((number) => forge.stateOfRequest(number)))).toEqual([
+    'open',
+    'closed',
+    'notFound',
+  ]);
   await gitea.api(reader, 'DELETE', `repos/${fork}`);
   const remaining = await forge.listPullRequests();
   expect(remaining.filter(({ isFork }) => !isFork).map(({ number }) => number)).toEqual([1]);

@@ -31,6 +31,7 @@ export function giteaDialect(path: string): Dialect {
     pullRequest: GiteaPull,
     comment: GitHubComment,
     editMethod: 'PATCH',
+    pullRequestPath: (number) => `${root}/pulls/${String(number)}`,
     commentsPath: (number) => `${root}/issues/${String(number)}/comments`,
     commentPath: (_number, id) => `${root}/issues/comments/${id}`,
     readAccountId,

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import { isBotName } from './bots.ts';
 import { ACTIONS, Identified, Sha, isSameRepository, type Comment, type Dialect } from './dialect.ts';
 import type { ForgeApi } from './forge-api.ts';
 import type { PullRequest } from './forge.ts';
@@ -15,7 +16,7 @@ const Branch = z.object({
 export const GitHubPull = z.object({
   number: z.int().positive(),
   title: z.string(),
-  user: z.object({ login: z.string() }).nullish(),
+  user: z.object({ login: z.string(), type: z.string().nullish() }).nullish(),
   html_url: z.string(),
   draft: z.boolean().nullish(),
   head: Branch,
@@ -32,6 +33,7 @@ export const pullRequestOf = (pull: z.infer<typeof GitHubPull>): PullRequest => 
   baseBranch: pull.base.ref,
   ref: `refs/pull/${String(pull.number)}/head`,
   isFork: !isSameRepository(pull.head.repo?.id, pull.base.repo?.id),
+  isBot: pull.user?.type === 'Bot' || isBotName(pull.user?.login ?? ''),
   isDraft: pull.draft === true,
 });
 
@@ -60,6 +62,7 @@ export function gitHubDialect(path: string): Dialect {
     pullRequest: GitHubPull.transform(pullRequestOf),
     comment: GitHubComment,
     editMethod: 'PATCH',
+    pullRequestPath: (number) => `${root}/pulls/${String(number)}`,
     commentsPath: (number) => `${root}/issues/${String(number)}/comments`,
     commentPath: (_number, id) => `${root}/issues/comments/${id}`,
     readAccountId,

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import { isBotName } from './bots.ts';
 import {
   ACTIONS,
   Identified,
@@ -8,19 +9,19 @@ import {
   readAccountId,
   type Comment,
   type Dialect,
+  type ListedRequest,
 } from './dialect.ts';
 import type { ForgeApi } from './forge-api.ts';
-import type { PullRequest } from './forge.ts';
 import { truncate, urlWithin } from './text.ts';
 
 const FIELD_LENGTH_MAX = 255;
 const DEVELOPER_LEVEL = 30;
 
-const MergeRequest: z.ZodType<PullRequest> = z
+const MergeRequest: z.ZodType<ListedRequest> = z
   .object({
     iid: z.int().positive(),
     title: z.string(),
-    author: z.object({ username: z.string() }).nullish(),
+    author: z.object({ username: z.string(), id: z.int().optional() }).nullish(),
     web_url: z.string(),
     sha: Sha,
     source_branch: z.string(),
@@ -40,6 +41,8 @@ const MergeRequest: z.ZodType<PullRequest> = z
     baseBranch: request.target_branch,
     ref: `refs/merge-requests/${String(request.iid)}/head`,
     isFork: !isSameRepository(request.source_project_id, request.target_project_id),
+    isBot: isBotName(request.author?.username ?? ''),
+    authorId: request.author?.id,
     isDraft: request.draft ?? request.work_in_progress ?? false,
   }));
 
@@ -51,6 +54,7 @@ const Access = z.object({ access_level: z.number() }).nullish();
 const Project = z.object({
   permissions: z.object({ project_access: Access, group_access: Access }).nullish(),
 });
+const User = z.object({ bot: z.boolean().nullish() });
 const Token = z.object({ scopes: z.array(z.string()) });
 
 export function gitLabDialect(path: string): Dialect {
@@ -64,6 +68,15 @@ export function gitLabDialect(path: string): Dialect {
     pullRequest: MergeRequest,
     comment: Note,
     editMethod: 'PUT',
+    pullRequestPath: (number) => `${root}/merge_requests/${String(number)}`,
+    async isBotAccount(api, id) {
+      const response = await api.send(`users/${String(id)}`);
+      // An account that the token cannot read may be a bot.
+      return (
+        [403, 404].includes(response.status) ||
+        api.parse(User, response, "read a request's author").bot === true
+      );
+    },
     commentsPath,
     commentPath: (number, id) => `${commentsPath(number)}/${id}`,
     // GitLab runs a line such as "/merge" as a quick action, and a comment may quote text from the request's author.

@@ -1,6 +1,11 @@
 import { SwarmError, defined, errorMessage, isDeepEqual, isSwarmError } from '@skep/kernel';
 import type { Preview, PreviewHealth, PreviewSettings } from '@skep/model';
 import { applyPreviewChanges, planPreviews } from '@skep/orchestrator/control/previews/plan-previews';
+import {
+  ensurePassword,
+  protectService,
+  unprotectedServices,
+} from '@skep/orchestrator/control/previews/preview-access';
 import { needsSeed } from '@skep/orchestrator/control/previews/preview-seed';
 import {
   attemptKeyOf,
@@ -8,7 +13,7 @@ import {
   previewSettingsOf,
 } from '@skep/orchestrator/control/previews/preview-state';
 import { requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
-import type { PatchFields, ReadTx } from '@skep/store';
+import type { PatchFields, ReadTx, WriteTx } from '@skep/store';
 
 import type { Controller, Term } from '../../consensus/leadership/controller.ts';
 import { leaderContext } from '../../consensus/state/state-access.ts';
@@ -19,6 +24,7 @@ import type { Requester } from '../stacks/stack-ports.ts';
 import { PreviewDeployer, previewUrlOf } from './preview-deployer.ts';
 import type { PreviewPorts } from './preview-ports.ts';
 import { removeStep } from './preview-remover.ts';
+import { PreviewSeeder } from './preview-seeder.ts';
 import { SourceWatcher } from './source-watcher.ts';
 
 const TICK_MS = 2000;
@@ -51,9 +57,11 @@ export class PreviewController<C extends Requester> implements Controller {
 
   async reconcile(): Promise<number> {
     const ports = this.#ports;
+    await this.#ensurePasswords();
     if (await this.#updateRecords()) {
       return 0;
     }
+    await this.#protect();
     const previews = ports.view((tx) => tx.list('preview'));
     const bySource = Map.groupBy(previews, ({ source }) => source);
     for (const [source, watcher] of this.#watchers) {
@@ -124,7 +132,7 @@ export class PreviewController<C extends Requester> implements Controller {
       this.#followSettings(tx);
       return planPreviews(
         tx,
-        new Map([...this.#watchers].map(([source, { heads }]) => [source, heads])),
+        new Map([...this.#watchers].map(([source, { known }]) => [source, known])),
         nowMs,
       );
     };
@@ -136,6 +144,41 @@ export class PreviewController<C extends Requester> implements Controller {
       applyPreviewChanges(tx, plan(tx, tx.nowMs));
     });
     return true;
+  }
+
+  async #ensurePasswords(): Promise<void> {
+    for (const { name, git } of this.#ports.view((tx) => tx.list('stack'))) {
+      if (git?.previews !== undefined && git.previews.password === undefined) {
+        await this.#write((tx) => ensurePassword(tx, name, this.#ports));
+      }
+    }
+  }
+
+  /** A service that cannot be changed must not block the other previews. */
+  async #protect(): Promise<void> {
+    const ports = this.#ports;
+    for (const id of ports.view(unprotectedServices)) {
+      await this.#write((tx) => protectService(tx, id, true, ports))
+        .catch((error: unknown) => {
+          if (!isSwarmError(error) || isTransient(error)) {
+            throw error;
+          }
+          return this.#write((tx) => protectService(tx, id, false, ports));
+        })
+        .catch((error: unknown) => {
+          ports.log.warn(
+            { service: id, reason: errorMessage(error) },
+            'failed to protect a preview; retrying',
+          );
+        });
+    }
+  }
+
+  async #write(change: (tx: WriteTx) => void): Promise<void> {
+    await this.#ports.update(leaderContext(this.#ports), (tx) => {
+      this.#term.signal.throwIfAborted();
+      change(tx);
+    });
   }
 
   #isEnded(preview: Preview): boolean {
@@ -202,12 +245,13 @@ export class PreviewController<C extends Requester> implements Controller {
   async #deploy(preview: Preview, settings: PreviewSettings, job: Job): Promise<number> {
     const signal = AbortSignal.any([job.abort.signal, this.#term.signal]);
     const git = this.#ports.view((tx) => requireStackGit(tx, preview.source));
-    const deployer = new PreviewDeployer(this.#ports, { preview, settings, git, signal }, this.#term.signal);
+    const input = { preview, settings, git, signal };
+    const deployer = new PreviewDeployer(this.#ports, input, this.#term.signal);
     const [key, commit = ''] = [attemptKeyOf(preview, settings), permittedCommitOf(preview)];
     const isSeeding = this.#ports.view((tx) => needsSeed(tx, preview, settings));
     try {
       if (isSeeding) {
-        await deployer.seed();
+        await new PreviewSeeder(this.#ports, input, deployer).run();
         return 0;
       }
       job.key = key;

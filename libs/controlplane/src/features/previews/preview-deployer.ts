@@ -1,16 +1,14 @@
 import type { BuiltImages } from '@skep/compose';
-import { sleep } from '@skep/io/timers';
-import { SwarmError, assert, defined, formatDurationMs, isSwarmError } from '@skep/kernel';
+import { SwarmError, assert, defined, isSwarmError } from '@skep/kernel';
 import {
-  isServingTask,
   proxySettingsOf,
   routesOf,
   terminatesTls,
   type Preview,
   type PreviewSettings,
+  type ServiceSpec,
   type StackGit,
 } from '@skep/model';
-import { isSeedRestored, startSeed } from '@skep/orchestrator/control/previews/preview-seed';
 import { previewLabelOf } from '@skep/orchestrator/control/previews/preview-state';
 import type { PatchFields, ReadTx } from '@skep/store';
 
@@ -20,15 +18,12 @@ import type { GitBuildPlan } from '../gitops/build-plan.ts';
 import { buildCommit } from '../gitops/commit-builder.ts';
 import { bodyOf, isTransient, placeholderImages, planBuilds } from '../gitops/git-deployer.ts';
 import { StackFetcher, type FetchedStack } from '../gitops/stack-fetcher.ts';
+import { composeError, type ComposeText, type ParsedCompose } from '../stacks/parse-compose.ts';
 import { previewHostOf, previewImageOf } from '../stacks/preview-stack.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { PreviewPorts } from './preview-ports.ts';
 
 const FETCH_TIMEOUT_MS = 120_000;
-const RESTORE_TIMEOUT_MS = 86_400_000;
-const START_TIMEOUT_MS = 900_000;
-const SCRUB_TIMEOUT_MS = 3_600_000;
-const POLL_MS = 500;
 const IMAGES_MAX = 200;
 
 export interface DeployJob {
@@ -50,70 +45,18 @@ export class PreviewDeployer<C extends Requester> {
     this.#caller = ports.confinedCaller(job.settings.owner, job.settings.project);
   }
 
-  /** Restores the volumes and removes their personal data. */
-  async seed(): Promise<void> {
-    const ports = this.#ports;
-    const { preview, settings, git, signal } = this.#job;
-    const { seed } = settings;
-    if (seed === undefined) {
-      throw new SwarmError(
-        'failed_precondition',
-        'the seed was turned off during the restore; redeploy the preview',
-      );
+  /** Returns the services that a commit would deploy now. */
+  async servicesOf(commit: string): Promise<readonly ServiceSpec[]> {
+    const { stack, errors } = await this.#parse((await this.#fetch(commit)).stack.text);
+    if (stack === undefined) {
+      throw composeError(errors);
     }
-    if (preview.seed === undefined) {
-      const copies = await ports.listCopies(settings.owner);
-      await ports.update({ ...leaderContext(ports), placesTasks: true }, (tx) => {
-        signal.throwIfAborted();
-        startSeed(tx, preview, { stack: seed.stack, copies }, ports);
-      });
-    }
-    const { groupId = '', phase } = ports.view((tx) => tx.get('preview', preview.id)?.seed) ?? {};
-    if (phase === 'restoring') {
-      await this.#waitFor(
-        'the restore',
-        RESTORE_TIMEOUT_MS,
-        (tx) => isSeedRestored(tx, groupId) || undefined,
-      );
-    }
-    if (seed.scrub !== undefined) {
-      await this.#patch({ seed: { phase: 'scrubbing', groupId } });
-      // The code of the pull request must not see the original data.
-      await this.deploy(git.commit.id);
-      await this.#scrub(seed.scrub);
-    }
-    await this.#patch({ seed: { phase: 'ready', groupId } });
+    return stack.services;
   }
 
-  async #scrub({ service, command }: { readonly service: string; readonly command: string }): Promise<void> {
-    const { preview, signal } = this.#job;
-    const { id } = await this.#waitFor(`the start of service ${service}`, START_TIMEOUT_MS, (tx) =>
-      tx.tasksByService(tx.byName('service', `${preview.id}_${service}`)?.id ?? '').find(isServingTask),
-    );
-    const timeout = new AbortController();
-    const cancel = this.#ports.timers.after(SCRUB_TIMEOUT_MS, () =>
-      timeout.abort(new SwarmError('failed_precondition', 'the scrub command timed out after 1h')),
-    );
-    const failure = await this.#ports
-      .exec(id, command, AbortSignal.any([signal, timeout.signal]))
-      .finally(cancel);
-    if (failure !== undefined) {
-      throw new SwarmError('failed_precondition', `the scrub command failed with ${failure}`);
-    }
-  }
-
-  async #waitFor<T>(what: string, timeoutMs: number, read: (tx: ReadTx) => T | undefined): Promise<T> {
-    const { clock, timers } = this.#ports;
-    const { signal } = this.#job;
-    for (const endMs = clock.monotonicMs() + timeoutMs; clock.monotonicMs() < endMs;) {
-      const value = this.#ports.view(read);
-      if (value !== undefined) {
-        return value;
-      }
-      await sleep(POLL_MS, { timers });
-      signal.throwIfAborted();
-    }
-    throw new SwarmError('failed_precondition', `${what} timed out after ${formatDurationMs(timeoutMs)}`);
+  #parse({ name, source, ...text }: ComposeText): Promise<ParsedCompose> {
+    const isBuilding = this.#job.git.build && true;
+    return this.#ports.stacks.sources.read(name, { source, ...defined({ ...text, isBuilding }) });
   }
 
   /** Fetches, builds and deploys a commit. Returns the ID of its deployment. */
@@ -144,7 +87,7 @@ export class PreviewDeployer<C extends Requester> {
   }
 
   /** It fetches with the credentials of the stack, by commit ID, so that a later push cannot replace an approved commit. */
-  async #fetch(commit: string, attempt: GitAttempt): Promise<FetchedStack> {
+  async #fetch(commit: string, attempt?: GitAttempt): Promise<FetchedStack> {
     const ports = this.#ports;
     const { preview, git, settings, signal } = this.#job;
     const variables = {
@@ -154,7 +97,6 @@ export class PreviewDeployer<C extends Requester> {
       SKEP_PREVIEW_COMMIT: commit,
     };
     const location = { ...git, ref: commit, paths: settings.paths ?? git.paths, variables };
-    const isBuilding = git.build && true;
     const reading = new StackFetcher(ports).read(preview.id, location, {
       caller: ports.callerFor(git.owner),
       owner: git.owner,
@@ -162,8 +104,7 @@ export class PreviewDeployer<C extends Requester> {
       timeoutMs: FETCH_TIMEOUT_MS,
       attempt,
       signal,
-      parse: ({ name, source, ...text }) =>
-        ports.stacks.sources.read(name, { source, ...defined({ ...text, isBuilding }) }),
+      parse: (text) => this.#parse(text),
     });
     const fetched = await reading.catch((cause: unknown) => {
       throw isSwarmError(cause)

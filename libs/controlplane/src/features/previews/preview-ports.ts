@@ -5,6 +5,7 @@ import type { Forge } from '../forge/index.ts';
 import type { GitSource } from '../gitops/git/git-repository.ts';
 import type { GitOpsPorts } from '../gitops/gitops-ports.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
+import type { ScrubStep } from './scrub-scripts.ts';
 
 export interface PreviewPorts<C extends Requester> extends GitOpsPorts<C> {
   /** Returns undefined without a token. */
@@ -17,8 +18,11 @@ export interface PreviewPorts<C extends Requester> extends GitOpsPorts<C> {
   systemCaller(): C;
   /** Lists the volumes in all backups. @throws SwarmError if the owner may not restore them. */
   listCopies(owner: StackGitOwner): Promise<readonly StackVolumeCopy[]>;
-  /** Runs a shell command in a task. Returns why it failed, or undefined. */
-  exec(taskId: string, command: string, signal: AbortSignal): Promise<string | undefined>;
-  /** Deletes the volumes and images of a preview on the nodes that respond. @throws SwarmError if a volume remains. */
-  deleteData(preview: Preview): Promise<void>;
+  /** Runs a shell script in a task. Returns why it failed, or undefined. */
+  exec(taskId: string, step: ScrubStep, signal: AbortSignal): Promise<string | undefined>;
+  /**
+   * Deletes the volumes and images of a preview on the nodes that respond, or `only` some volumes.
+   * @throws SwarmError if a volume remains.
+   */
+  deleteData(preview: Preview, only?: (volume: string) => boolean): Promise<void>;
 }

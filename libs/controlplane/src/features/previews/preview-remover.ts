@@ -7,8 +7,41 @@ import { leaderContext } from '../../consensus/state/state-access.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { PreviewPorts } from './preview-ports.ts';
 
-const volumesOf = (tx: ReadTx, id: string): Volume[] =>
-  tx.list('volume').filter(({ name }) => name.startsWith(`${id}_`));
+/**
+ * Runs the next steps to remove the stack of a preview with its data, or with `only` some volumes. Returns false if it
+ * must wait for the nodes. Repeating it is safe.
+ */
+export async function deleteStep<C extends Requester>(
+  ports: PreviewPorts<C>,
+  preview: Preview,
+  signal: AbortSignal,
+  only?: (volume: string) => boolean,
+): Promise<boolean> {
+  const { id } = preview;
+  const volumesOf = (tx: ReadTx): Volume[] =>
+    tx.list('volume').filter(({ name }) => name.startsWith(`${id}_`) && only?.(name) !== false);
+  if (ports.view((tx) => tx.byName('stack', id) !== undefined)) {
+    await ports.stacks.remove(id, ports.systemCaller());
+  }
+  // A service is deleted with its last task.
+  if (ports.view((tx) => tx.find('service', 'stack', id).length > 0)) {
+    return false;
+  }
+  signal.throwIfAborted();
+  await ports.deleteData(preview, only);
+  // The next volumes with these names must not find their records.
+  if (ports.view((tx) => volumesOf(tx).length === 0)) {
+    return true;
+  }
+  // The inventory keeps the record of an absent volume that may have moved, as after a restore of the cluster.
+  await ports.update(leaderContext(ports), (tx) => {
+    signal.throwIfAborted();
+    volumesOf(tx)
+      .filter(({ observed }) => observed?.missing === 'absent')
+      .forEach((each) => tx.remove('volume', each.id));
+  });
+  return false;
+}
 
 /** Runs the next steps of a removal. Returns false if it must wait for the nodes. Repeating it is safe. */
 export async function removeStep<C extends Requester>(
@@ -16,7 +49,6 @@ export async function removeStep<C extends Requester>(
   preview: Preview,
   term: AbortSignal,
 ): Promise<boolean> {
-  const { id } = preview;
   if (preview.isAdmitted === true) {
     const transfers = ports.view((tx) => activeSeedTransfers(tx, preview));
     if (transfers.length > 0) {
@@ -25,30 +57,13 @@ export async function removeStep<C extends Requester>(
       });
       return false;
     }
-    if (ports.view((tx) => tx.byName('stack', id) !== undefined)) {
-      await ports.stacks.remove(id, ports.systemCaller());
-    }
-    // A service is deleted with its last task.
-    if (ports.view((tx) => tx.find('service', 'stack', id).length > 0)) {
-      return false;
-    }
-    term.throwIfAborted();
-    await ports.deleteData(preview);
-    // The next preview with this name must not find the records of these volumes.
-    if (ports.view((tx) => volumesOf(tx, id).length > 0)) {
-      // The inventory keeps the record of an absent volume that may have moved, as after a restore of the cluster.
-      await ports.update(leaderContext(ports), (tx) => {
-        term.throwIfAborted();
-        volumesOf(tx, id)
-          .filter(({ observed }) => observed?.missing === 'absent')
-          .forEach((each) => tx.remove('volume', each.id));
-      });
+    if (!(await deleteStep(ports, preview, term))) {
       return false;
     }
   }
   await ports.update(leaderContext(ports), (tx) => {
     term.throwIfAborted();
-    completeRemoval(tx, id);
+    completeRemoval(tx, preview.id);
   });
   return true;
 }

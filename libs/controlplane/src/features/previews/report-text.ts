@@ -12,7 +12,7 @@ export interface Report {
 }
 
 const TEXTS: Readonly<Record<PreviewState, readonly [CommitStatus['state'] | undefined, string]>> = {
-  awaitingApproval: ['pending', 'Waiting for approval, because it comes from a fork'],
+  awaitingApproval: ['pending', 'Waiting for approval, because it comes from a fork or a bot'],
   queued: ['pending', 'Waiting, because the maximum number of previews is reached'],
   seeding: ['pending', 'Deploying'],
   deploying: ['pending', 'Deploying'],

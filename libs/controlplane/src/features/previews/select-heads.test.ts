@@ -58,3 +58,9 @@ test('the texts of a pull request are short and have no control characters', () 
   const [head] = select({}, [request(1, { title: `\u001B[2J${'x'.repeat(195)}😀` })]);
   expect(head?.pullRequest?.title).toBe(` [2J${'x'.repeat(195)}\uFFFD`);
 });
+
+test('marks the requests of bots, and their branches without a request', () => {
+  const requests = [request(1), request(2, { isBot: true }), request(3, { branch: 'renovate/vite' })];
+  const heads = select({ branches: ['*'] }, requests, ['dependabot/npm/vite', 'next']);
+  expect(heads.map(({ isBot }) => isBot)).toEqual([true, undefined, true, true, undefined]);
+});

@@ -1,6 +1,6 @@
 import type { PreviewHead, PreviewOptions } from '@skep/model';
 
-import type { PullRequest } from '../forge/index.ts';
+import { isBotBranch, type PullRequest } from '../forge/index.ts';
 
 const TEXT_LENGTH_MAX = 200;
 
@@ -28,6 +28,8 @@ function matchesPattern(pattern: string, branch: string): boolean {
   return branch.slice(position).endsWith(last);
 }
 
+const markBot = (isBot: boolean): Pick<PreviewHead, 'isBot'> => (isBot ? { isBot } : {});
+
 export interface Listing {
   readonly pullRequests: readonly PullRequest[];
   readonly branches: ReadonlyMap<string, string>;
@@ -52,10 +54,11 @@ export function selectHeads(
       .filter(
         ([branch]) => !covered.has(branch) && options.branches.some((each) => matchesPattern(each, branch)),
       )
-      .map(([branch, commit]) => ({ branch, commit })),
-    ...requests.map(({ number, title, author, url, isFork, branch, sha }) => ({
+      .map(([branch, commit]) => ({ branch, commit, ...markBot(isBotBranch(branch)) })),
+    ...requests.map(({ number, title, author, url, isFork, isBot, branch, sha }) => ({
       branch: shorten(branch),
       commit: sha,
+      ...markBot(isBot || isBotBranch(branch)),
       pullRequest: {
         number,
         title: shorten(title),
@@ -65,4 +68,15 @@ export function selectHeads(
       },
     })),
   ];
+}
+
+/** For a head that {@link selectHeads} has not returned: whether the settings exclude it, so that its absence needs no confirmation. */
+export function isExcluded(
+  options: PreviewOptions,
+  listing: Listing,
+  { pullRequest, branch }: PreviewHead,
+): boolean {
+  return pullRequest === undefined
+    ? listing.branches.has(branch) || !options.branches.some((each) => matchesPattern(each, branch))
+    : !options.pullRequests || listing.pullRequests.some(({ number }) => number === pullRequest.number);
 }

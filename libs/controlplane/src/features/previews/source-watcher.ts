@@ -1,19 +1,26 @@
 import { hash } from 'node:crypto';
 
-import { SwarmError, backoffMs, defined, errorMessage, isDeepEqual } from '@skep/kernel';
-import type { Preview, PreviewHead, PreviewHealth, PreviewSettings, StackGit } from '@skep/model';
+import { SwarmError, backoffMs, defined, errorMessage, isDeepEqual, isSwarmError } from '@skep/kernel';
+import type { Preview, PreviewHealth, PreviewSettings, StackGit } from '@skep/model';
 import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
-import { previewStatusOf, stateOfDeployment } from '@skep/orchestrator/control/previews/preview-state';
+import { keyOf, type KnownHeads } from '@skep/orchestrator/control/previews/plan-previews';
+import {
+  previewStatusOf,
+  previewsOf,
+  stateOfDeployment,
+} from '@skep/orchestrator/control/previews/preview-state';
 
 import type { Term } from '../../consensus/leadership/controller.ts';
 import { leaderContext } from '../../consensus/state/state-access.ts';
 import { retryAtMsOf, type Forge } from '../forge/index.ts';
 import { FetchTimeout } from '../gitops/fetch-timeout.ts';
 import { withGitSource } from '../gitops/git-access.ts';
+import { isCommitId } from '../gitops/git-names.ts';
+import type { GitSource } from '../gitops/git/git-repository.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { PreviewPorts } from './preview-ports.ts';
 import { commentMarkerOf, previewReportOf, stackStatusOf, type Report } from './report-text.ts';
-import { selectHeads } from './select-heads.ts';
+import { isExcluded, selectHeads } from './select-heads.ts';
 
 /** A lost webhook is noticed within this time. */
 const POLL_MS_MAX = 300_000;
@@ -33,8 +40,8 @@ interface Activity {
 /** Reads the pull requests and branches of one stack, and reports the results to its Git server. */
 export class SourceWatcher<C extends Requester> {
   readonly settings: PreviewSettings;
-  /** Undefined until the first complete list. */
-  heads: readonly PreviewHead[] | undefined;
+  /** Undefined until the first list. */
+  known: KnownHeads | undefined;
   readonly #ports: PreviewPorts<C>;
   readonly #term: Term;
   readonly #source: string;
@@ -174,13 +181,55 @@ export class SourceWatcher<C extends Requester> {
     const { settings } = this;
     [this.#isRequested, this.#polledMs] = [false, clock.monotonicMs()];
     const pullRequests = (settings.pullRequests ? await this.#forge?.listPullRequests() : undefined) ?? [];
-    const branches = settings.branches.length === 0 ? new Map<string, string>() : await this.#branches(git);
+    const branches =
+      settings.branches.length === 0
+        ? new Map<string, string>()
+        : await this.#withGit(git, (source, signal) => this.#ports.listBranches(source, signal));
     const ownBranch = git.ref?.replace(/^refs\/heads\//, '');
-    this.heads = selectHeads(settings, { pullRequests, branches, ownBranch });
+    const listing = { pullRequests, branches, ownBranch };
+    const [heads, ended] = [selectHeads(settings, listing), new Set<string>()];
+    this.known = { heads, ended };
+    const listed = new Set(heads.map(keyOf));
+    const missing = this.#ports
+      .view((tx) => previewsOf(tx, this.#source))
+      .filter(({ head, removal }) => removal?.cause !== 'closed' && !listed.has(keyOf(head)));
+    const errors: unknown[] = [];
+    for (const preview of missing) {
+      const isEnded =
+        isExcluded(settings, listing, preview.head) ||
+        (await this.#isGone(git, preview).catch((error: unknown) => void errors.push(error)));
+      if (isEnded === true) {
+        ended.add(keyOf(preview.head));
+      }
+    }
+    if (errors.length > 0) {
+      throw errors[0];
+    }
     this.#checkedAtMs = clock.nowMs();
   }
 
-  #branches(git: StackGit): Promise<ReadonlyMap<string, string>> {
+  /** Asks the Git server about one head that its list lacks. */
+  async #isGone(git: StackGit, { head, isAdmitted }: Preview): Promise<boolean> {
+    if (head.pullRequest !== undefined) {
+      const state = await this.#forge?.stateOfRequest(head.pullRequest.number);
+      // A deleted request cannot be told from a hidden one, so only its expiry removes a preview with data.
+      return state === 'closed' || (state === 'notFound' && isAdmitted !== true);
+    }
+    return this.#withGit(git, (source, signal) =>
+      this.#ports.withRepository(source, signal, async (repository) => {
+        const found = await repository.find(`refs/heads/${head.branch}`).catch((error: unknown) => {
+          if (!isSwarmError(error, 'not_found')) {
+            throw error;
+          }
+        });
+        // A repository that is empty for a moment lacks the ref of the stack too, which throws.
+        await repository.find(isCommitId(git.ref ?? '') ? undefined : git.ref);
+        return found === undefined;
+      }),
+    );
+  }
+
+  #withGit<T>(git: StackGit, work: (source: GitSource, signal: AbortSignal) => Promise<T>): Promise<T> {
     const ports = this.#ports;
     const purpose = `list the branches of stack ${this.#source}`;
     const request = {
@@ -193,7 +242,7 @@ export class SourceWatcher<C extends Requester> {
     return withGitSource(ports, request, async (source) => {
       const timeout = new FetchTimeout(ports, LIST_TIMEOUT_MS, source.address.host);
       try {
-        return await ports.listBranches(source, AbortSignal.any([timeout.signal, this.#term.signal]));
+        return await work(source, AbortSignal.any([timeout.signal, this.#term.signal]));
       } finally {
         timeout.stop();
       }

@@ -4,6 +4,7 @@ import {
   isWildcardHost,
   routeLabelOf,
   routesOf,
+  specificAddress,
   type Labels,
   type Route,
   type ServiceSpec,
@@ -11,9 +12,6 @@ import {
 import { hasImplicitPort, isRouteLabel } from '@skep/model/route-labels';
 
 const LABEL_LENGTH_MAX = 63;
-
-/** The file name of the `basic-auth` secret in the tasks. */
-export const USERS_FILE = 'skep-preview-users';
 
 /** Returns the preview's host for each host of the services. All are directly below one domain, for a wildcard certificate. */
 export function previewHosts(services: readonly ServiceSpec[], primary: string): Map<string, string> {
@@ -36,11 +34,7 @@ const httpRoutesOf = (spec: ServiceSpec): Route[] =>
   routesOf(spec).filter(({ protocol }) => protocol !== 'passthrough');
 
 /** Returns the labels of a service with its routes on the preview's hosts. Without `hosts`, it gets no route. */
-export function withPreviewRoutes(
-  spec: ServiceSpec,
-  hosts: ReadonlyMap<string, string>,
-  isProtected: boolean,
-): Labels {
+export function withPreviewRoutes(spec: ServiceSpec, hosts: ReadonlyMap<string, string>): Labels {
   const entries = Object.entries(spec.labels ?? {});
   const routes = httpRoutesOf(spec).flatMap((route): [string, string][] => {
     const label = (option?: string): string => routeLabelOf(route.name, option);
@@ -57,7 +51,6 @@ export function withPreviewRoutes(
       // The preview publishes no port from which the route could take it.
       [label('port')]: hasImplicitPort(spec, route) ? undefined : String(route.port),
       [label('forward-auth')]: auth,
-      [label('basic-auth')]: isProtected ? USERS_FILE : undefined,
     };
     const set = Object.entries(changed).filter((entry): entry is [string, string] => entry[1] !== undefined);
     return domains.length === 0 ? [] : [...options, ...set];
@@ -65,13 +58,14 @@ export function withPreviewRoutes(
   return Object.fromEntries([...entries.filter(([key]) => !isRouteLabel(key)), ...routes]);
 }
 
-/** Gives a stack that only publishes ports a domain, on its first service with an HTTP port. */
+/** Gives a stack that only publishes ports a domain, on its first service with an HTTP port on all addresses. */
 export function withDefaultRoute(services: readonly ServiceSpec[], host: string): readonly ServiceSpec[] {
   if (services.some((spec) => routesOf(spec).length > 0)) {
     return services;
   }
   const routed = (spec: ServiceSpec): ServiceSpec | undefined =>
     (spec.endpoint?.ports ?? [])
+      .filter(({ hostIp }) => specificAddress(hostIp) === undefined)
       .map((port) => ({
         ...spec,
         endpoint: { ports: [port] },

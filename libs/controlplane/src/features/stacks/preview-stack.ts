@@ -10,9 +10,7 @@ import {
   isEncryptedNetwork,
   mapImages,
   qualifiedName,
-  routesOf,
   sidecarTargetOf,
-  startAfterOf,
   type Labels,
   type Mount,
   type NetworkSpec,
@@ -23,17 +21,24 @@ import {
 import { MANUAL_SCHEDULE, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { SLEEP_LABEL } from '@skep/model/sleep';
 import {
+  generatedSecretPrefix,
+  usersSecretOf,
+  withUsers,
+  type UsersSecret,
+} from '@skep/orchestrator/control/previews/preview-access';
+import {
   nameInPreview,
   previewLabelOf,
   previewSettingsOf,
 } from '@skep/orchestrator/control/previews/preview-state';
+import { withDependencies, withScrubMounts } from '@skep/orchestrator/control/previews/scrub-volumes';
 import { expandsToQualifiedName } from '@skep/orchestrator/control/project-names';
 import { withReferences } from '@skep/orchestrator/control/stack-restore/saved-stack';
 import { sleepProblem } from '@skep/orchestrator/control/strategy-rules';
 import type { ReadTx } from '@skep/store';
 
 import { settingValue } from '@skep/model/settings';
-import { USERS_FILE, previewHosts, withDefaultRoute, withPreviewRoutes } from './preview-routes.ts';
+import { previewHosts, withDefaultRoute, withPreviewRoutes } from './preview-routes.ts';
 import { isManaged } from './qualify-stack.ts';
 
 /** The labels that need replicas, several nodes or host paths, or that attract the traffic of other stacks. */
@@ -96,6 +101,8 @@ class PreviewConverter {
   readonly #stack: StackSpecs;
   /** Until the personal data is removed, only the scrub service runs, and nothing has a domain. */
   readonly #isScrubbing: boolean;
+  readonly #scrubService: string;
+  readonly #users: UsersSecret | undefined;
 
   constructor(tx: ReadTx, preview: Preview, settings: PreviewSettings, stack: StackSpecs) {
     [this.#tx, this.#preview, this.#settings, this.#stack] = [
@@ -105,6 +112,8 @@ class PreviewConverter {
       { ...stack, services: withoutSkipped(stack.services) },
     ];
     this.#isScrubbing = (preview.seed?.phase ?? 'ready') !== 'ready';
+    this.#users = usersSecretOf(preview.id, settings);
+    this.#scrubService = `${preview.id}_${settings.seed?.scrub?.service ?? ''}`;
   }
 
   convert(): Pick<StackSpecs, 'services' | 'networks' | 'secrets' | 'configs' | 'builds' | 'builtNames'> {
@@ -117,14 +126,24 @@ class PreviewConverter {
       this.#stack[`${kind}s`].map((each) =>
         isManaged(each) ? { ...each, name: this.#own(each.name) } : each,
       );
+    const services = kept.map((spec) => this.#service(spec, hosts));
     return {
-      services: kept.map((spec) => this.#service(spec, hosts)),
+      services: withScrubMounts(services, this.#preview, this.#scrubService),
       networks: networks.map(({ key, spec }) => ({ key, isExternal: false, spec: this.#network(spec) })),
-      secrets: payloads('secret'),
+      secrets: this.#withUsersSecret(payloads('secret'), hosts.size > 0),
       configs: payloads('config'),
       builds: builds.filter(({ services }) => services.some(isKept)),
       builtNames: new Map([...builtNames].map(([key, name]) => [key, previewImageOf(this.#preview, name)])),
     };
+  }
+
+  #withUsersSecret(secrets: StackSpecs['secrets'], hasDomain: boolean): StackSpecs['secrets'] {
+    const { id } = this.#preview;
+    const { name = '', data } = this.#users ?? {};
+    return [
+      ...secrets.filter((each) => !each.name.startsWith(generatedSecretPrefix(id))),
+      ...(data !== undefined && hasDomain ? [{ name, data, labels: { [STACK_LABEL]: id } }] : []),
+    ];
   }
 
   #own(name: string): string {
@@ -132,19 +151,14 @@ class PreviewConverter {
   }
 
   #scrubServices(): ServiceSpec[] {
-    const { services } = this.#stack;
-    const key = this.#settings.seed?.scrub?.service ?? '';
-    const kept = new Set(services.filter(({ name }) => name === `${this.#preview.id}_${key}`));
-    if (kept.size === 0) {
+    const { phase, loader = '' } = this.#preview.seed ?? {};
+    const kept = withDependencies(this.#stack.services, phase === 'loading' ? loader : this.#scrubService);
+    if (kept.length === 0) {
       throw rejection(
-        `the Compose file has no service ${key} for the scrub command; change the seed of the previews`,
+        `the Compose file has no service ${this.#settings.seed?.scrub?.service ?? ''} for the scrub command; change the seed of the previews`,
       );
     }
-    for (const { labels, task } of kept) {
-      const needed = [sidecarTargetOf(task), ...startAfterOf(labels).map(({ service }) => service)];
-      services.filter(({ name }) => needed.includes(name)).forEach((spec) => kept.add(spec));
-    }
-    return [...kept];
+    return kept;
   }
 
   /** Fixed subnets would overlap with those of production. */
@@ -178,23 +192,15 @@ class PreviewConverter {
   }
 
   #service(original: ServiceSpec, hosts: ReadonlyMap<string, string>): ServiceSpec {
-    const { name, mode, endpoint, task, ...rest } = withReferences(original, (kind, each) =>
-      this.#reference(kind, each.name),
+    const { name, mode, endpoint, task, ...rest } = withReferences(
+      withUsers(original, undefined),
+      (kind, each) => this.#reference(kind, each.name),
     );
-    const { basicAuth, project } = this.#settings;
-    const labels = this.#labels(withPreviewRoutes(original, hosts, basicAuth !== undefined));
-    const file = { name: USERS_FILE, uid: '0', gid: '0', mode: 0o400 };
-    const users =
-      basicAuth === undefined || routesOf({ labels }).length === 0
-        ? []
-        : [{ secretId: '', secretName: qualifiedName(project, basicAuth), file }];
+    const labels = this.#labels(withPreviewRoutes(original, hosts));
     const container = {
       ...mapImages(task.container, (image) => this.#image(image)),
-      labels: this.#labels(
-        withPreviewRoutes({ ...original, labels: task.container.labels }, new Map(), false),
-      ),
+      labels: this.#labels(withPreviewRoutes({ ...original, labels: task.container.labels }, new Map())),
       mounts: task.container.mounts?.flatMap((mount) => this.#mount(mount, original)),
-      secrets: [...(task.container.secrets ?? []).filter((each) => each.file.name !== USERS_FILE), ...users],
     };
     const spec = defined<ServiceSpec>({
       ...rest,
@@ -214,7 +220,7 @@ class PreviewConverter {
         `${name} ${access.what}, but previews get no host access; leave the service out with the label skep.skip-previews, or change it in a Compose file for previews (--path)`,
       );
     }
-    return this.#withSleep(spec);
+    return this.#withSleep(withUsers(spec, this.#users));
   }
 
   #withSleep(spec: ServiceSpec): ServiceSpec {

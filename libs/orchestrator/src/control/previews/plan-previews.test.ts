@@ -40,8 +40,12 @@ const configure = (changes: Partial<PreviewSettings>): void =>
   db.run((tx) => setPreviewSettings(tx, 'shop', { ...SETTINGS, ...changes }));
 
 /** Applies the plans for a list of the Git server, and returns the state of each preview. */
-function settle(heads: readonly PreviewHead[] | undefined): Record<string, string> {
-  const plan = () => planPreviews(db.view, new Map([['shop', heads]]), db.nowMs);
+function settle(
+  heads: readonly PreviewHead[] | undefined,
+  ended: readonly string[] = [],
+): Record<string, string> {
+  const plan = () =>
+    planPreviews(db.view, new Map([['shop', heads && { heads, ended: new Set(ended) }]]), db.nowMs);
   for (let [passes, changes] = [0, plan()]; changes.length > 0; [passes, changes] = [passes + 1, plan()]) {
     expect(passes).toBeLessThan(20);
     db.run((tx) => applyPreviewChanges(tx, changes));
@@ -69,18 +73,19 @@ beforeEach(() => {
   });
 });
 
-test('only a complete list without the request removes its preview', () => {
+test('only a request that was seen closed loses its preview', () => {
   expect(settle([request(1)])).toEqual({ [ONE]: 'deploying' });
   expect(settle(undefined)).toEqual({ [ONE]: 'deploying' });
   expect(settle([request(1, ''), request(2, '')])).toEqual({ [ONE]: 'deploying' });
   expect(db.view.get('preview', ONE)?.head.commit).toBe('aaaaaaa');
-  expect(settle([])).toEqual({ [ONE]: 'removing' });
+  expect(settle([])).toEqual({ [ONE]: 'deploying' });
+  expect(settle([], ['1'])).toEqual({ [ONE]: 'removing' });
 });
 
 test('a preview counts toward the maximum until its data is deleted', () => {
   configure({ maxCount: 1 });
   settle([request(1)]);
-  expect(settle([request(2)])).toEqual({ [ONE]: 'removing', 'previews--shop-pr-2': 'queued' });
+  expect(settle([request(2)], ['1'])).toEqual({ [ONE]: 'removing', 'previews--shop-pr-2': 'queued' });
   db.run((tx) => completeRemoval(tx, ONE));
   expect(settle([request(2)])).toMatchObject({ 'previews--shop-pr-2': 'deploying' });
 });
@@ -159,7 +164,24 @@ test('does not seed a preview whose stack was deployed just before a failover', 
   expect(needsSeed(db.view, preview, settings)).toBe(true);
   addStack(ONE);
   expect(needsSeed(db.view, preview, settings)).toBe(false);
-  expect(() =>
-    db.run((tx) => startSeed(tx, preview, { stack: 'shop', copies: [] }, { newId: () => 'group' })),
-  ).toThrow('has already started');
+  expect(() => db.run((tx) => startSeed(tx, preview, settings.seed, { newId: () => 'group' }))).toThrow(
+    'has already started',
+  );
+});
+
+test('each commit of a bot needs an approval', () => {
+  const head = (commit: string): PreviewHead => ({ ...request(1, commit), isBot: true });
+  expect(settle([head('aaaaaaa')])).toEqual({ [ONE]: 'awaitingApproval' });
+  db.run((tx) => approvePreview(tx, { ...target, commit: 'aaaaaaa', by: 'ann' }));
+  expect(settle([head('aaaaaaa')])).toEqual({ [ONE]: 'deploying' });
+  expect(settle([head('bbbbbbb')])).toEqual({ [ONE]: 'awaitingApproval' });
+});
+
+test('a preview that was seeded with the original files loses its volumes, and starts again', () => {
+  settle([request(1)]);
+  db.run((tx) => tx.patch('preview', ONE, { seed: { phase: 'ready', groupId: 'group' } }));
+  expect(settle(undefined)).toEqual({ [ONE]: 'removing' });
+  db.run((tx) => completeRemoval(tx, ONE));
+  expect(settle(undefined)).toEqual({ [ONE]: 'deploying' });
+  expect(db.view.get('preview', ONE)?.seed).toBeUndefined();
 });

@@ -3,7 +3,8 @@ import { isDeepEqual } from '@skep/kernel';
 import { qualifiedName, type Preview, type PreviewHead, type PreviewSettings } from '@skep/model';
 import { projectOf, type NewObject, type PatchFields, type ReadTx, type WriteTx } from '@skep/store';
 
-import { byNewest, permittedCommitOf, previewSettingsOf } from './preview-state.ts';
+import { isSeedOutdated } from './preview-seed.ts';
+import { byNewest, needsApproval, permittedCommitOf, previewSettingsOf } from './preview-state.ts';
 
 /** Anyone can open pull requests in a public repository. */
 const RECORDS_MAX = 200;
@@ -16,7 +17,7 @@ export type PreviewChange =
   | { readonly create: NewObject<Preview> }
   | { readonly id: string; readonly fields: PatchFields<Preview> };
 
-const keyOf = ({ pullRequest, branch }: PreviewHead): string =>
+export const keyOf = ({ pullRequest, branch }: PreviewHead): string =>
   pullRequest === undefined ? `branch/${branch}` : String(pullRequest.number);
 
 const slugOf = (text: string, length: number): string =>
@@ -70,8 +71,8 @@ function followHead(
   if (head.commit === preview.head.commit) {
     return isDeepEqual(head, preview.head) ? undefined : { head };
   }
-  // Pushes to a fork must not prolong a preview.
-  return head.pullRequest?.isFork === true && removal === undefined
+  // Pushes to a fork, and those of a bot, must not prolong a preview.
+  return needsApproval(head) && removal === undefined
     ? { head }
     : { head, activeAtMs: nowMs, removal: undefined, approval: undefined };
 }
@@ -88,27 +89,37 @@ function endOf(
   if (nowMs >= preview.activeAtMs + settings.expireAfterMs) {
     return removalOf('expired', nowMs);
   }
-  return preview.deployed !== undefined && tx.byName('stack', preview.id) === undefined
-    ? removalOf('manual', nowMs)
-    : undefined;
+  if (preview.deployed !== undefined && tx.byName('stack', preview.id) === undefined) {
+    return removalOf('manual', nowMs);
+  }
+  return isSeedOutdated(preview, settings) ? removalOf('outdated', nowMs) : undefined;
 }
 
-export interface SourceInput {
+/** What the Git server has reported. A head that is in neither field keeps its preview, because a list can be short. */
+export interface KnownHeads {
+  readonly heads: readonly PreviewHead[];
+  /** The keys of the heads that were seen closed or deleted, or that the settings no longer select. */
+  readonly ended: ReadonlySet<string>;
+}
+
+interface SourceInput {
   readonly source: string;
   readonly previews: readonly Preview[];
-  /** The complete list of the Git server. Undefined while it is unknown, so that an outage removes nothing. */
-  readonly heads: readonly PreviewHead[] | undefined;
+  readonly known: KnownHeads | undefined;
 }
 
 function planSource(tx: ReadTx, input: SourceInput, nowMs: number, planned: Set<string>): PreviewChange[] {
-  const { source, previews, heads } = input;
+  const { source, previews } = input;
+  const { heads = [], ended } = input.known ?? {};
   const settings = previewSettingsOf(tx, source);
-  const byKey = new Map(heads?.map((head) => [keyOf(head), head]));
+  const byKey = new Map(heads.map((head) => [keyOf(head), head]));
   const changeOf = (preview: Preview): PatchFields<Preview> | undefined => {
     if (settings?.project !== projectOf(tx, preview.id)) {
       return followHead(preview, undefined, nowMs);
     }
-    const followed = heads && followHead(preview, byKey.get(keyOf(preview.head)), nowMs);
+    const key = keyOf(preview.head);
+    const isKnown = byKey.has(key) || ended?.has(key) === true;
+    const followed = isKnown ? followHead(preview, byKey.get(key), nowMs) : undefined;
     return followed ?? endOf(tx, preview, settings, nowMs);
   };
   const changes = previews.flatMap((preview) => {
@@ -119,7 +130,7 @@ function planSource(tx: ReadTx, input: SourceInput, nowMs: number, planned: Set<
     return changes;
   }
   const known = new Set(previews.map(({ head }) => keyOf(head)));
-  const added = (heads ?? []).filter((head) => head.commit !== '' && !known.has(keyOf(head)));
+  const added = heads.filter((head) => head.commit !== '' && !known.has(keyOf(head)));
   const created = added
     .slice(0, Math.min(CHANGES_MAX, Math.max(0, RECORDS_MAX - previews.length)))
     .map((head) => {
@@ -157,7 +168,7 @@ function admissions(
 /** Returns the next changes to the records. Repeat it until there are none. */
 export function planPreviews(
   tx: ReadTx,
-  headsBySource: ReadonlyMap<string, readonly PreviewHead[] | undefined>,
+  headsBySource: ReadonlyMap<string, KnownHeads | undefined>,
   nowMs: number,
 ): PreviewChange[] {
   const bySource = Map.groupBy(tx.list('preview'), ({ source }) => source);
@@ -166,7 +177,7 @@ export function planPreviews(
     .flatMap((source) =>
       planSource(
         tx,
-        { source, previews: bySource.get(source) ?? [], heads: headsBySource.get(source) },
+        { source, previews: bySource.get(source) ?? [], known: headsBySource.get(source) },
         nowMs,
         planned,
       ),

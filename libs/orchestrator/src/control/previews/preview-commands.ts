@@ -14,7 +14,8 @@ import { invalidField } from '../env.ts';
 import { findProject } from '../projects.ts';
 import { changeStackGit } from '../stacks/stack-git.ts';
 import { removalOf } from './plan-previews.ts';
-import { resolvePreview } from './preview-state.ts';
+import { assertSeed } from './preview-seed.ts';
+import { needsApproval, resolvePreview } from './preview-state.ts';
 
 /** @throws SwarmError `invalid_argument` with the field. */
 export function assertPreviewOptions(
@@ -23,7 +24,7 @@ export function assertPreviewOptions(
   options: PreviewOptions,
   hasToken: boolean,
 ): void {
-  const { project, pullRequests, branches, basicAuth, seed } = options;
+  const { project, pullRequests, branches, basicAuth, isPublic, seed } = options;
   if (project === DEFAULT_PROJECT || project === projectOf(tx, source)) {
     throw invalidField(
       'project',
@@ -44,12 +45,11 @@ export function assertPreviewOptions(
       'required',
     );
   }
-  if (seed !== undefined && tx.byName('stack', seed.stack) === undefined) {
-    throw invalidField(
-      'seed.stack',
-      `stack ${seed.stack} does not exist; name a stack that has backups`,
-      'not_found',
-    );
+  if (seed !== undefined) {
+    assertSeed(tx, source, seed);
+  }
+  if (basicAuth !== undefined && isPublic === true) {
+    throw invalidField('isPublic', 'public previews have no users; add --no-basic-auth or --no-public');
   }
   if (basicAuth !== undefined) {
     assertUsers(tx, project, basicAuth);
@@ -99,20 +99,20 @@ function resolveStable(tx: ReadTx, { source, preview: ref }: PreviewTarget): Pre
   return preview;
 }
 
-/** Allows the head commit of a fork. @throws SwarmError `version_conflict` if `commit` is another one. */
+/** Allows the head commit of a fork or a bot. @throws SwarmError `version_conflict` if `commit` is another one. */
 export function approvePreview(
   tx: WriteTx,
   input: PreviewTarget & { readonly commit: string; readonly by: string },
 ): Preview {
   const { id, head } = resolveStable(tx, input);
-  if (head.pullRequest?.isFork !== true) {
+  if (!needsApproval(head)) {
     throw new SwarmError(
       'failed_precondition',
-      `preview ${id} does not come from a fork, so it needs no approval`,
+      `preview ${id} comes from neither a fork nor a bot, so it needs no approval`,
     );
   }
   if (!head.commit.startsWith(input.commit)) {
-    const message = `the pull request is at commit ${head.commit}, not ${input.commit}; review that commit, then approve it`;
+    const message = `preview ${id} is at commit ${head.commit}, not ${input.commit}; review that commit, then approve it`;
     throw new SwarmError('version_conflict', message, {
       fields: [{ path: 'commit', code: 'stale', message }],
     });
@@ -129,7 +129,7 @@ export function redeployPreview(tx: WriteTx, target: PreviewTarget): Preview {
 /** Idempotent. */
 export function removePreview(tx: WriteTx, { source, preview: ref }: PreviewTarget): Preview {
   const preview = resolvePreview(tx, source, ref);
-  return preview.removal === undefined
+  return preview.removal === undefined || preview.removal.cause === 'outdated'
     ? tx.patch('preview', preview.id, removalOf('manual', tx.nowMs))
     : preview;
 }
@@ -140,7 +140,7 @@ export function completeRemoval(tx: WriteTx, id: string): void {
   if (removal !== undefined) {
     const error = removal.cause === 'unscrubbed' ? removal.error : undefined;
     tx.patch('preview', id, {
-      removal: defined({ ...removal, isDone: true, error }),
+      removal: removal.cause === 'outdated' ? undefined : defined({ ...removal, isDone: true, error }),
       isAdmitted: undefined,
       seed: undefined,
       attempt: undefined,

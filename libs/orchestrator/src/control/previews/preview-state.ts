@@ -1,8 +1,10 @@
 import { SwarmError, defined } from '@skep/kernel';
 import {
+  qualifiedName,
   shortName,
   type Deployment,
   type Preview,
+  type PreviewHead,
   type PreviewSettings,
   type PreviewState,
 } from '@skep/model';
@@ -15,6 +17,10 @@ export function previewSettingsOf(tx: ReadTx, source: string): PreviewSettings |
   const settings = tx.byName('stack', source)?.git?.previews;
   return settings?.project === projectOf(tx, source) ? undefined : settings;
 }
+
+/** Returns the qualified name of the stack whose backups seed the previews of `source`. */
+export const seedStackOf = (tx: ReadTx, source: string, seed: { readonly stack: string }): string =>
+  qualifiedName(projectOf(tx, source), seed.stack);
 
 /** Returns the previews of a stack, newest first. */
 export const previewsOf = (tx: ReadTx, source: string): Preview[] =>
@@ -47,9 +53,13 @@ export function resolvePreview(tx: ReadTx, source: string, ref: string): Preview
   return found;
 }
 
-/** Returns the commit that may be deployed. For a fork, that is the approved one. */
+/** Whether nobody with write access has chosen the code of a head. */
+export const needsApproval = ({ pullRequest, isBot }: PreviewHead): boolean =>
+  pullRequest?.isFork === true || isBot === true;
+
+/** Returns the commit that may be deployed. For a fork or a bot, that is the approved one. */
 export const permittedCommitOf = ({ head, approval }: Preview): string | undefined =>
-  head.pullRequest?.isFork === true ? approval?.commit : head.commit;
+  needsApproval(head) ? approval?.commit : head.commit;
 
 export const attemptKeyOf = (preview: Preview, { setAtMs }: PreviewSettings): string =>
   [permittedCommitOf(preview), setAtMs, preview.activeAtMs].join('/');
