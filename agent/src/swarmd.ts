@@ -117,6 +117,7 @@ export class Swarmd {
       stateDir: join(dataRoot, 'network'),
       runDir: join(runRoot, 'network'),
       nameservers: this.#config.dns,
+      metadataAddresses: this.#config.metadataAddresses,
       nodePorts: () => nodePortsOf(identity.lastState, this.#config),
       proxyRunDir: paths.proxyRunDir,
       wireguard: { port: this.#config.wireguardPort, adopt: (pid) => this.#cgroup?.move(pid) },

@@ -111,6 +111,7 @@ function configOf(
       defined({ http: flags['http-proxy'], https: flags['https-proxy'], none: flags['no-proxy'] }),
     ),
     dns: flags.dns,
+    metadataAddresses: flags['metadata-address'],
     labels: parsePairs(flags.label),
     parallelStarts: flags['parallel-starts'],
     /** The disk usage in percent at which garbage collection starts and stops, and its maximum age. 0 disables each. */

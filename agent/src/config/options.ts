@@ -70,6 +70,10 @@ export const Flags = z.strictObject({
   'https-proxy': ProxyAddress.optional(),
   'no-proxy': z.string().optional(),
   dns: z.array(z.union([z.ipv4(), z.ipv6()])).default([]),
+  'metadata-address': z
+    .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'must be an IP address or a subnet, such as 192.0.2.7 or 192.0.2.0/24'))
+    .max(100)
+    .default([]),
   label: z.array(z.string().regex(/^[^=]+=/, 'must be KEY=VALUE')).default([]),
   'parallel-starts': z.coerce.number().int().min(1).max(64).default(6),
   'image-gc': z

@@ -5,6 +5,7 @@ import { Underlay } from './host/underlay.ts';
 import { isLocalAddress } from './kernel/local-address.ts';
 
 import { SwarmError, newHexId } from '@skep/kernel';
+import { METADATA_ADDRESSES } from '@skep/model/cloud-metadata';
 import type { Logger } from 'pino';
 
 import type { NetworkProvider } from '../engine/api/network-provider.ts';
@@ -32,7 +33,7 @@ import { findByReference, listViews, serviceViews } from './host/network-views.t
 import { newLocalNetwork } from './host/new-local-network.ts';
 import { hasDockerBridge } from './kernel/docker-engine.ts';
 import { NetnsDirectory } from './kernel/netns.ts';
-import { checkNftVersion } from './kernel/nft-version.ts';
+import { checkNftVersion, hasBridgeFilter } from './kernel/nft-version.ts';
 import { ipv6Obstacle, observeIpv6, observeKernel, observeNftJson, readSysctl } from './kernel/observe.ts';
 import type { Observation } from './kernel/observe.ts';
 import {
@@ -53,6 +54,7 @@ import { NetworkPlanner } from './plan/planner.ts';
 import { PublishedPorts } from './ports/published-ports.ts';
 import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
 import { ClusterStore } from './state/cluster-store.ts';
+import { EgressStore } from './state/egress-store.ts';
 import { overlayPools } from './state/ipv6-overlays.ts';
 import { projectOfContainer } from './state/isolation.ts';
 import { LocalNetworkStore } from './state/local-network-store.ts';
@@ -79,6 +81,7 @@ export class NetworkManager implements NetworkApi {
   readonly #resolvers: HostResolvers;
   readonly #localStore: LocalNetworkStore;
   readonly #clusterStore: ClusterStore;
+  readonly #egress: EgressStore;
   readonly #planner = new NetworkPlanner();
   /** The deletion of the conntrack entries that the last pass has made stale. */
   #cleanup: Promise<void> | undefined;
@@ -87,6 +90,7 @@ export class NetworkManager implements NetworkApi {
   #hostAddresses: readonly string[] = [];
   #hostIpv6Addresses: readonly string[] = [];
   #listings = { addresses: '', routes: '' };
+  #isDomain: ClusterUpdate['isDomain'];
   #rotation = 0;
   #isAdopted = false;
   #isClosed = false;
@@ -103,7 +107,9 @@ export class NetworkManager implements NetworkApi {
     const tunnel = { ...this.#naming, port: 0, ...options.wireguard };
     this.encryption = new NetworkEncryption({ ...tunnel, stateDir: options.stateDir, logger: this.#logger });
     const encryptionObstacle = (): string | undefined => this.encryption.obstacle;
+    const metadataAddresses = [...METADATA_ADDRESSES, ...(options.metadataAddresses ?? [])];
     this.#host = new HostNetwork({
+      metadataAddresses,
       naming: this.#naming,
       nameservers: options.nameservers,
       encryptionObstacle,
@@ -111,6 +117,8 @@ export class NetworkManager implements NetworkApi {
     this.#netns = new NetnsDirectory(join(options.runDir, 'netns'));
     this.#localStore = new LocalNetworkStore(options.stateDir, this.#logger);
     this.#clusterStore = new ClusterStore(options.stateDir, this.#logger);
+    this.#egress = new EgressStore(options.stateDir, this.#logger);
+    this.#host.setEgress(this.#egress.current);
     this.#reconciler = new KernelReconciler({
       naming: this.#naming,
       logger: this.#logger,
@@ -138,7 +146,7 @@ export class NetworkManager implements NetworkApi {
             ),
             rotation: (this.#rotation = (this.#rotation + 1) % 0x10000),
           }),
-        serversOf: (containerId) => this.#containers.serversOf(containerId),
+        serversOf: (containerId, name) => this.#containers.serversOf(containerId, () => this.#isDomain?.(name) === true),
         openSocketFor: (containerId, server) => this.#containers.socketToward(containerId, server),
       },
       this.#logger,
@@ -146,6 +154,7 @@ export class NetworkManager implements NetworkApi {
     this.#containers = new ContainerNetworks({
       naming: this.#naming,
       host: this.#host,
+      metadataAddresses,
       netns: this.#netns,
       reconciler: this.#reconciler,
       dns: this.#dns,
@@ -173,6 +182,10 @@ export class NetworkManager implements NetworkApi {
     const usedIpv6 = isNewTopology && this.#host.usesIpv6;
     this.#host.updateCluster(update);
     this.#clusterStore.save(this.#host, update);
+    this.#isDomain = update.isDomain ?? this.#isDomain;
+    if (update.egress !== undefined) {
+      this.#host.setEgress(this.#egress.update(update.egress, this.#host.containers.values()));
+    }
     if (isNewTopology) {
       this.#ports.reserved.setSettings(topology.portSettings);
       this.encryption.setCluster(topology);
@@ -344,6 +357,7 @@ export class NetworkManager implements NetworkApi {
     this.#host.observed = {
       ...this.#host.observed,
       hasNumberedMaps,
+      hasBridgeFilter: await hasBridgeFilter(),
       allRpFilter: Number((await readSysctl('ipv4/conf/all/rp_filter')) ?? '0'),
     };
     await Promise.all([this.encryption.start(), this.#ports.reserved.start()]);

@@ -11,6 +11,8 @@ export interface NetworkManagerOptions extends Pick<ReservedPortsOptions, 'nodeP
   readonly logger: Logger;
   /** DNS servers for containers that set none. If absent or empty, containers use those of the host. */
   readonly nameservers?: readonly string[];
+  /** Addresses and subnets that count as a cloud's metadata service, besides the well-known ones. */
+  readonly metadataAddresses?: readonly string[];
   readonly naming?: Naming;
   /** Without a port, this host cannot join encrypted networks. */
   readonly wireguard?: { readonly port: number; readonly adopt?: (pid: number) => void };

@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 
 import { sleep } from '@skep/io/timers';
 import { errorMessage, hostOf, isDeepEqual, type Timers } from '@skep/kernel';
-import { ISOLATION_ID, PORT_SETTINGS_ID, type Assignments } from '@skep/wire';
+import { ISOLATION_ID, PORT_SETTINGS_ID, type Assignments, type WireEgress, type WireTask } from '@skep/wire';
 
 import type { MembershipState } from '../cluster/identity-store.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
@@ -35,6 +35,7 @@ export interface NetworkFollowerOptions {
 interface Pending {
   isComplete: boolean;
   isTopology: boolean;
+  isEgress: boolean;
   readonly services: Set<string>;
   readonly endpoints: Set<string>;
   readonly applied: PromiseWithResolvers<void>;
@@ -45,6 +46,9 @@ export class NetworkFollower {
   readonly #options: NetworkFollowerOptions;
   #endpoints = new EffectiveEndpoints();
   #topology: ClusterTopology | undefined;
+  #egress: Readonly<Record<string, WireEgress>> = {};
+  /** Derived on first use. */
+  #domains: ReadonlySet<string> | undefined;
   #pending: Pending | undefined;
   #latest: Promise<void> | undefined;
   #isRunning = false;
@@ -55,6 +59,7 @@ export class NetworkFollower {
 
   /** Schedules an update with the complete state. */
   refresh(): void {
+    this.#domains = undefined;
     this.#schedule().isComplete = true;
   }
 
@@ -69,9 +74,25 @@ export class NetworkFollower {
         this.#schedule()[`${kind}s`].add(id);
       } else if (TOPOLOGY_KINDS.has(kind)) {
         this.#schedule().isTopology = true;
+      } else if (kind === 'routes') {
+        this.#domains = undefined;
       }
     }
+    if (changes.some((change) => change.op === 'put' && change.kind === 'task' && this.#isNewEgress(change.value))) {
+      this.#schedule().isEgress = true;
+    }
   }
+
+  #isNewEgress({ serviceId, egress }: WireTask): boolean {
+    return egress !== undefined && !isDeepEqual(egress, this.#egress[serviceId]);
+  }
+
+  readonly #isDomain = (name: string): boolean => {
+    this.#domains ??= new Set(
+      [...this.#options.assignments().routes.values()].flatMap(({ routes }) => routes.flatMap(({ domains }) => domains.map(({ host }) => host))),
+    );
+    return this.#domains.has(name);
+  };
 
   /** Resolves when the changes so far have been applied. Later ones do not delay it. */
   async ready(): Promise<void> {
@@ -82,6 +103,7 @@ export class NetworkFollower {
     this.#pending ??= {
       isComplete: this.#latest === undefined,
       isTopology: false,
+      isEgress: false,
       services: new Set(),
       endpoints: new Set(),
       applied: Promise.withResolvers(),
@@ -110,7 +132,7 @@ export class NetworkFollower {
     this.#isRunning = false;
   }
 
-  #updateFor({ isComplete, isTopology, ...changed }: Pending): ClusterUpdate {
+  #updateFor({ isComplete, isTopology, isEgress, ...changed }: Pending): ClusterUpdate {
     const assignments = this.#options.assignments();
     const identity = identityOf(this.#options.state(), this.#options.hostname());
     const { self, managers } = this.#topology ?? {};
@@ -126,8 +148,14 @@ export class NetworkFollower {
     if (isComplete) {
       this.#endpoints = new EffectiveEndpoints();
     }
-    const { services, endpoints } = assignments;
+    const { services, endpoints, tasks } = assignments;
+    if (isComplete || isEgress) {
+      this.#egress = Object.fromEntries(
+        [...tasks.values()].flatMap(({ serviceId, egress }) => (egress ? [[serviceId, egress]] : [])),
+      );
+    }
     return {
+      ...(isComplete || isEgress ? { egress: this.#egress, isDomain: this.#isDomain } : {}),
       topology: this.#topology,
       isComplete,
       services: new Map(

@@ -1,3 +1,4 @@
+import { ALLOW_METADATA_LABEL } from './cloud-metadata.ts';
 import { logRequirements } from './host-logging.ts';
 import { mountRequirements } from './host-paths.ts';
 import { privilegeRequirements } from './host-privileges.ts';
@@ -18,6 +19,7 @@ export function hostRequirementsOf(spec: ServiceSpec): HostRequirement[] {
       networkRequirements(target, `task.networks[${String(index)}].target`),
     ),
     ...nodePortRequirements(spec.labels?.[NODE_PORTS_LABEL]),
+    ...metadataRequirements(spec.labels?.[ALLOW_METADATA_LABEL]),
   ];
 }
 
@@ -31,6 +33,13 @@ function nodePortRequirements(text: string | undefined): HostRequirement[] {
     grants: [`node-port:${ports}`],
     isNew: true,
   }));
+}
+
+/** Any value but `false` needs the permission, so that no other spelling of `true` avoids it. */
+function metadataRequirements(text: string = 'false'): HostRequirement[] {
+  const path = `labels.${ALLOW_METADATA_LABEL}`;
+  const what = "connects to the cloud's metadata service";
+  return text === 'false' ? [] : [{ right: 'host.network', what, path, grants: ['network:metadata'], isNew: true }];
 }
 
 function networkRequirements(target: string, path: string): HostRequirement[] {

@@ -53,3 +53,13 @@ test('a misspelled policy is an error, and node ports need a permission', () => 
   const spec = { name: 'a', labels, mode: { type: 'global' }, task: { container: { image: 'a' } } } as const;
   expect(hostRequirementsOf(spec)).toMatchObject([{ right: 'host.network', isNew: true }]);
 });
+
+test.each([
+  ['true', ['host.network']],
+  ['TRUE', ['host.network']],
+  ['false', []],
+])('allow-metadata=%s needs the permissions %j', (value, rights) => {
+  const labels = { 'skep.network.allow-metadata': value };
+  const spec = { name: 'a', labels, mode: { type: 'global' }, task: { container: { image: 'a' } } } as const;
+  expect(hostRequirementsOf(spec).map(({ right }) => right)).toEqual(rights);
+});

@@ -4,6 +4,7 @@ import { ConfigSpec, LogSettings, Task } from '@skep/model';
 
 import { WireHostPorts, WireIsolation, WirePolicy } from './isolation.ts';
 import {
+  WireEgress,
   WireEndpoint,
   WireGuardPeer,
   WireNetwork,
@@ -16,6 +17,8 @@ import { WireCertificate, WireProxy, WireRoutes, WireUsers } from './proxy.ts';
 
 const WireTask = Task.extend({
   portCheck: PortCheck.optional(),
+  /** Present if the service has `hasSafeDefaults`. */
+  egress: WireEgress.optional(),
   /** The task's revision has no digest yet, so the node reports the one that it finds. */
   digestRequest: z
     .strictObject({

@@ -48,6 +48,7 @@ export {
   WirePeer,
   WirePortSettings,
   WireService,
+  WireEgress,
 } from './network-state.ts';
 export {
   LOG_SETTINGS_ID,

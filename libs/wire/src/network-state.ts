@@ -72,6 +72,13 @@ export const WireService = z.strictObject({
 });
 export type WireService = z.infer<typeof WireService>;
 
+/**
+ * Makes a node limit the outbound traffic of a service's tasks: they cannot reach the cloud's metadata service, a task
+ * whose networks are all internal cannot connect through the ingress network, and DNS follows the network policy.
+ */
+export const WireEgress = z.strictObject({ allowsMetadata: z.boolean() });
+export type WireEgress = z.infer<typeof WireEgress>;
+
 /** The TCP ports that an agent watches in a task. */
 export const PortCheck = z.strictObject({
   /** The task is not running until it listens on these. */

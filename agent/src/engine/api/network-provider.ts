@@ -62,6 +62,8 @@ export interface NetworkRequest {
   /** Ports the image or the user exposes, such as `80/tcp`. */
   readonly exposedPorts: readonly string[];
   readonly hasHealthcheck?: boolean;
+  /** The namespace is for the `RUN` steps of a build. */
+  readonly isBuild?: boolean;
   readonly dns: DnsSettings;
   readonly labels: Readonly<Record<string, string>>;
   /** Sysctls of the network namespace (`net.*`). The OCI runtime applies them. */
@@ -129,6 +131,9 @@ export interface LiveNetwork {
  * whose message names the network and the remedy.
  */
 export interface NetworkProvider {
+  /** The addresses and subnets of the cloud's metadata service, which builds cannot reach. */
+  readonly metadataAddresses?: readonly string[];
+
   /**
    * Creates and configures the network namespace. On failure the provider rolls back, and the engine does not call
    * `release`. `namespacePath` is an existing, empty namespace to use, owned by a user namespace. `opened` is called as

@@ -31,7 +31,7 @@ import {
 } from './container-plan.ts';
 import type { JoinableNetwork } from './container-plan.ts';
 import { ContainerPorts } from './container-ports.ts';
-import { isBehindMacvlan, isOnOverlay, isSubjectToPolicy, needsEmbeddedDns } from './container-resolvers.ts';
+import { isBehindMacvlan, isOnOverlay, isSubjectToPolicy, mayResolveOutside, needsEmbeddedDns, needsQueryFilter } from './container-resolvers.ts';
 import {
   adoptedAttachments,
   defaultRouteLines,
@@ -48,6 +48,7 @@ import type { InterfacePlan } from './interface-setup.ts';
 export interface ContainerNetworksOptions {
   readonly naming: Naming;
   readonly host: HostNetwork;
+  readonly metadataAddresses: readonly string[];
   readonly netns: NetnsDirectory;
   readonly reconciler: KernelReconciler;
   readonly dns: DnsServer;
@@ -67,6 +68,7 @@ interface ContainerRecord {
 
 /** The engine's {@link NetworkProvider}. Manages the namespaces, interfaces, published ports and DNS of containers. */
 export class ContainerNetworks implements NetworkProvider {
+  readonly metadataAddresses: readonly string[];
   readonly #options: ContainerNetworksOptions;
   readonly #interfaces: ContainerInterfaces;
   readonly #published: ContainerPorts;
@@ -76,6 +78,7 @@ export class ContainerNetworks implements NetworkProvider {
 
   constructor(options: ContainerNetworksOptions) {
     this.#options = options;
+    this.metadataAddresses = options.metadataAddresses;
     this.#interfaces = new ContainerInterfaces(options.netns);
     this.#published = new ContainerPorts(options.host, options.ports);
   }
@@ -94,7 +97,7 @@ export class ContainerNetworks implements NetworkProvider {
     try {
       const attachments = this.#planAll(request, networks);
       const gateways = gatewaysOf(attachments, networks, request);
-      const isEmbeddedDns = this.#needsEmbeddedDns(request, attachments, networks);
+      const isEmbeddedDns = this.#needsEmbeddedDns(request, attachments);
       const publications = this.#published.publish({ request, attachments, gateways });
       const plans = attachments.map((attachment) => this.#interfacePlan(attachment, networks, gateways));
       const openInside = (): NamespaceDns | undefined => {
@@ -207,7 +210,7 @@ export class ContainerNetworks implements NetworkProvider {
         gateways,
       });
       await this.#moveRoutes(container, { before: record.gateways, gateways, attachments, networks });
-      const isEmbeddedDns = record.isEmbeddedDns || this.#needsEmbeddedDns(request, attachments, networks);
+      const isEmbeddedDns = record.isEmbeddedDns || this.#needsEmbeddedDns(request, attachments);
       if (isEmbeddedDns && !record.isEmbeddedDns) {
         await this.#serveDns(containerId, netns.enter(containerId, openDns));
       }
@@ -291,14 +294,16 @@ export class ContainerNetworks implements NetworkProvider {
     }
   }
 
-  /** Returns the upstream resolvers of a container. Without a default route, only those on its own networks remain. */
-  serversOf(containerId: string): readonly string[] {
+  /** Returns the resolvers to which a container's query for an outside name goes. `isDomain` tests that name. */
+  serversOf(containerId: string, isDomain: () => boolean): readonly string[] {
+    const { host, defaultResolvers } = this.#options;
     const record = this.#records.get(containerId);
     const configured = record?.request.dns.nameservers ?? [];
-    if ((record?.gateways.ipv4 ?? record?.gateways.ipv6) === undefined) {
+    const hasRoute = (record?.gateways.ipv4 ?? record?.gateways.ipv6) !== undefined;
+    if (!hasRoute || !mayResolveOutside(host.containers.get(containerId), host.cluster, isDomain)) {
       return configured.filter((server) => this.#isOnlyReachableFromContainer(containerId, server));
     }
-    return configured.length > 0 ? configured : this.#options.defaultResolvers().nameservers;
+    return configured.length > 0 ? configured : defaultResolvers().nameservers;
   }
 
   /** Opens a socket in the container's namespace for a resolver on an overlay or macvlan network, which the host is not on. */
@@ -381,9 +386,8 @@ export class ContainerNetworks implements NetworkProvider {
   async #register(container: LocalContainer, created: readonly VethLink[]): Promise<void> {
     const { host, reconciler } = this.#options;
     reconciler.recordCreated(created);
-    host.putContainer(container);
     if (
-      !isSelfContained(container, host.localNetworks, host.cluster) ||
+      !isSelfContained(host.putContainer(container), host.localNetworks, host.cluster) ||
       created.some(({ master }) => master === undefined)
     ) {
       await reconciler.reconcile();
@@ -427,13 +431,9 @@ export class ContainerNetworks implements NetworkProvider {
     return interfacePlan(attachment, { naming, underlayMtu, networks, gateways });
   }
 
-  #needsEmbeddedDns(
-    { dns }: NetworkRequest,
-    attachments: readonly LocalAttachment[],
-    networks: readonly JoinableNetwork[],
-  ): boolean {
-    const { nameservers: host } = this.#options.defaultResolvers();
-    return needsEmbeddedDns(attachments, networks, { own: dns.nameservers, host });
+  #needsEmbeddedDns(request: NetworkRequest, attachments: readonly LocalAttachment[]): boolean {
+    const resolvers = { own: request.dns.nameservers, host: this.#options.defaultResolvers().nameservers };
+    return needsQueryFilter(request, this.#options.host) || needsEmbeddedDns(attachments, this.#networks(), resolvers);
   }
 
   #prepared(container: LocalContainer, networks: readonly JoinableNetwork[]): PreparedNetwork {

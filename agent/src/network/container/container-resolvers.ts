@@ -1,9 +1,12 @@
 import { containsIp, isLoopbackHost, parseIp, requirePrefix } from '@skep/kernel';
 import { DEFAULT_PROJECT } from '@skep/model';
 
+import type { NetworkRequest } from '../../engine/api/network-provider.ts';
+import { SERVICE_ID_LABEL } from '../../engine/api/task-label.ts';
 import { areReachableByContainers } from '../dns/resolv-conf.ts';
 import type { HostNetwork } from '../host/host-network.ts';
 import { isLocalAddress } from '../kernel/local-address.ts';
+import { hasNoDestinations, inboundOnlyInterface } from '../state/egress.ts';
 import { overlayPools } from '../state/ipv6-overlays.ts';
 import { projectOfContainer } from '../state/isolation.ts';
 import { poolsOf, type ClusterTopology, type LocalAttachment, type LocalContainer } from '../state/state.ts';
@@ -98,4 +101,27 @@ export function needsEmbeddedDns(
     return network.kind === 'overlay' || !network.network.isDefault;
   });
   return isNamed || (own.length === 0 && !areReachableByContainers(host));
+}
+
+/**
+ * Whether a container's query for an outside name may leave its networks. The name itself can carry data. A task with
+ * `allow-to: none` may still call the cluster's domains, so `isDomain` tests whether the name is one.
+ */
+export function mayResolveOutside(
+  container: LocalContainer | undefined,
+  cluster: ClusterTopology | undefined,
+  isDomain: () => boolean,
+): boolean {
+  return (
+    container?.egress === undefined ||
+    (inboundOnlyInterface(container, (id) => cluster?.networks.find((each) => each.id === id)) === undefined &&
+      (!hasNoDestinations(container, cluster) || isDomain()))
+  );
+}
+
+/** Whether a task cannot reach the host's resolvers itself, and so resolves the cluster's domains by the embedded server. */
+export function needsQueryFilter({ labels }: NetworkRequest, host: Pick<HostNetwork, 'cluster' | 'egressOf'>): boolean {
+  const serviceId = labels[SERVICE_ID_LABEL];
+  const egress = host.egressOf({ serviceId });
+  return egress !== undefined && hasNoDestinations({ serviceId, egress }, host.cluster);
 }

@@ -38,22 +38,25 @@ export function localContainer(
     hostname: request.hostname,
     taskId,
     serviceId: request.labels[SERVICE_ID_LABEL],
+    egress: request.isBuild === true ? { allowsMetadata: false } : undefined,
     isStarting: taskId !== undefined && request.hasHealthcheck === true ? true : undefined,
     ...parts,
   });
 }
 
 /**
- * Whether a container's interfaces are its only kernel state: it is on local bridges only, publishes no ports, and the
- * cluster isolates nothing. Such a container needs no reconcile pass, whose cost grows with the number of containers.
+ * Whether a container's interfaces are its only kernel state: it is on local bridges only, publishes no ports, has no
+ * egress limits, and the cluster isolates nothing. Such a container needs no reconcile pass, whose cost grows with the
+ * number of containers.
  */
 export function isSelfContained(
-  { attachments, publications }: Pick<LocalContainer, 'attachments' | 'publications'>,
+  { attachments, publications, egress }: Pick<LocalContainer, 'attachments' | 'publications' | 'egress'>,
   bridges: ReadonlyMap<string, unknown>,
   cluster?: Pick<ClusterTopology, 'isolation'>,
 ): boolean {
   return (
     cluster?.isolation === undefined &&
+    egress === undefined &&
     publications.length === 0 &&
     attachments.every(({ networkId }) => bridges.has(networkId))
   );

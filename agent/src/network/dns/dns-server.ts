@@ -13,8 +13,8 @@ import { RCODE, readQuery, writeAnswer, writeFailure } from './dns-message.ts';
 /** The source of the server's answers. */
 export interface DnsBackend {
   decide(containerId: string, question: DnsQuestion): DnsDecision;
-  /** Returns the upstream resolvers. Empty for a container without external connectivity. */
-  serversOf(containerId: string): readonly string[];
+  /** Returns the upstream resolvers for a name in lower case. Empty if the query must not leave. */
+  serversOf(containerId: string, name: string): readonly string[];
   /** See {@link QueryOptions}. */
   openSocketFor(containerId: string, server: string): number | undefined;
 }
@@ -156,7 +156,7 @@ export class DnsServer {
       const bytesMax = request.transport === 'udp' ? query.udpBytesMax : DNS_MESSAGE_BYTES_MAX;
       return writeAnswer(query, decision, bytesMax);
     }
-    const servers = this.#backend.serversOf(containerId);
+    const servers = this.#backend.serversOf(containerId, query.question.name.toLowerCase().replace(/\.$/, ''));
     if (
       servers.length === 0 ||
       this.#forwards >= FORWARDS_MAX ||

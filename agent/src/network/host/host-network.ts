@@ -4,6 +4,7 @@ import { isEncryptedNetwork } from '@skep/model';
 import type { NameIndex } from '../dns/dns-names.ts';
 import { lazyNameIndex } from '../dns/lazy-names.ts';
 import { overlayIpv6Problem } from '../plan/plan.ts';
+import type { EgressByService } from '../state/egress-store.ts';
 import { NODE_INDEX_MAX } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
 import type { HostFacts, PlanInput } from '../state/plan-input.ts';
@@ -15,6 +16,7 @@ export interface HostNetworkOptions {
   readonly naming: Naming;
   /** The servers of `swarmd --dns`. */
   readonly nameservers?: readonly string[] | undefined;
+  readonly metadataAddresses?: readonly string[];
   /** Returns why this host cannot encrypt, if it cannot. */
   readonly encryptionObstacle?: () => string | undefined;
 }
@@ -22,7 +24,7 @@ export interface HostNetworkOptions {
 /** Facts observed on the host that the plan needs. */
 export interface ObservedHost extends Pick<
   HostFacts,
-  'underlayMtu' | 'isBehindNat' | 'allRpFilter' | 'hasFastPath' | 'hasNumberedMaps' | 'ipv6'
+  'underlayMtu' | 'isBehindNat' | 'allRpFilter' | 'hasFastPath' | 'hasNumberedMaps' | 'hasBridgeFilter' | 'ipv6'
 > {
   /** Gateways of the host's default routes. */
   readonly gateways?: readonly string[];
@@ -37,6 +39,7 @@ export class HostNetwork {
   readonly #localNetworks = new Map<string, LocalNetwork>();
   readonly #containers = new Map<string, LocalContainer>();
   #earlierContainers: ReadonlySet<string> = new Set();
+  #egress: EgressByService = {};
   #observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasFastPath: false, hasNumberedMaps: false };
   readonly #options: HostNetworkOptions;
   #cluster: ClusterTopology | undefined;
@@ -122,9 +125,27 @@ export class HostNetwork {
     this.#input = undefined;
   }
 
-  putContainer(container: LocalContainer): void {
+  /** Applies the limits of the services to their running and future containers. */
+  setEgress(egress: EgressByService): void {
+    this.#egress = egress;
+    for (const container of this.#containers.values()) {
+      if (!isDeepEqual(container.egress, this.egressOf(container))) {
+        this.putContainer(container);
+      }
+    }
+  }
+
+  egressOf({ serviceId = '', egress }: Pick<LocalContainer, 'serviceId' | 'egress'>): LocalContainer['egress'] {
+    return Object.hasOwn(this.#egress, serviceId) ? this.#egress[serviceId] : egress;
+  }
+
+  /** Returns the container with its limits. */
+  putContainer(given: LocalContainer): LocalContainer {
+    const egress = this.egressOf(given);
+    const container = egress === undefined ? given : { ...given, egress };
     this.#containers.set(container.containerId, container);
     this.#names = this.#input = undefined;
+    return container;
   }
 
   removeContainer(containerId: string): void {
@@ -234,6 +255,8 @@ export class HostNetwork {
         allRpFilter: this.observed.allRpFilter,
         hasFastPath: this.observed.hasFastPath,
         hasNumberedMaps: this.observed.hasNumberedMaps,
+        hasBridgeFilter: this.observed.hasBridgeFilter,
+        metadataAddresses: this.#options.metadataAddresses,
         ipv6: this.observed.ipv6,
         resolvers: [...(this.#options.nameservers ?? []), ...(this.observed.resolvers ?? [])],
         nodeIndexes: this.#nodeIndexes,

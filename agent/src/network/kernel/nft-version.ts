@@ -6,6 +6,12 @@ const OLDEST = '1.0.2';
 /** The oldest tested version that accepts `numgen` in the key of a named map. 1.0.2 rejects it. */
 const NUMBERED_MAPS_SINCE = '1.0.6';
 
+/** Whether the kernel has the bridge family of nftables. The check changes nothing. */
+export async function hasBridgeFilter(): Promise<boolean> {
+  const input = 'table bridge skep_check { chain check { type filter hook prerouting priority filter; }; }\n';
+  return (await runChild({ command: 'nft', args: ['--check', '-f', '-'], input })).exitCode === 0;
+}
+
 /**
  * Checks the version of nft and returns whether it has numbered maps. An unknown version gets the rules that all accept.
  * @throws SwarmError `failed_precondition` when nft is too old.

@@ -19,6 +19,7 @@ export function baseTable(family: IpFamily, input: PlanInput, ingress: ActiveOve
   const { naming, host, cluster, localNetworks } = input;
   const base = defined<BaseParameters>({
     vxlanGuard: family === 4 ? vxlanGuard(input) : undefined,
+    metadataAddresses: host.metadataAddresses ?? [],
     prefix: naming.devicePrefix,
     group: hex(naming.groupBase),
     groupMask: hex(GROUP_MASK),

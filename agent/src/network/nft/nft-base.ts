@@ -1,4 +1,5 @@
 import type { IpFamily } from '@skep/kernel';
+import { INBOUND_ONLY_SET, NO_METADATA_SET, egressChains, egressJumps } from './egress-rules.ts';
 import type { VxlanGuard } from './vxlan-guard.ts';
 
 import type { NftChain, NftSet } from './render-nft.ts';
@@ -28,6 +29,7 @@ export function baseSets(family: IpFamily, hasNumberedMaps: boolean): Sets {
     gateways: { kind: 'map', definition: `type ${type} : ${type}; flags interval` },
     /** Each local container's address paired with itself, to detect hairpin connections. */
     hairpin: { kind: 'set', definition: `type ${type} . ${type}` },
+    [NO_METADATA_SET]: { kind: 'set', definition: `type ${type}` },
     vip_addresses: { kind: 'set', definition: `type ${type}` },
     service_vips: { kind: 'map', definition: `type devgroup . ${type} : verdict` },
     /** Maps a starting task and its service's VIP to the task itself. */
@@ -55,6 +57,7 @@ export function baseSets(family: IpFamily, hasNumberedMaps: boolean): Sets {
 }
 
 const MESH_SETS: Sets = {
+  [INBOUND_ONLY_SET]: { kind: 'set', definition: 'type ipv4_addr' },
   ingress_groups: { kind: 'set', definition: 'type devgroup' },
   /** Hosts paired with their tasks. A mesh reply between such a pair would bypass the entry host. */
   mesh_returns: { kind: 'set', definition: 'type ipv4_addr . ipv4_addr' },
@@ -94,6 +97,7 @@ export interface BaseParameters {
   readonly ingressGroup?: string;
   /** Device groups of the bridges with `enable_icc=false`. */
   readonly isolatedGroups: readonly string[];
+  readonly metadataAddresses: readonly string[];
   readonly vxlanGuard?: VxlanGuard;
 }
 
@@ -138,6 +142,7 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
       rules: [
         // The outer packet inherits the mark and would take the mesh's return path itself.
         ...ipv4Only(`meta mark and ${base.markMask} != 0 oifname ${vxlan} meta mark set 0`),
+        ...egressJumps(family),
         ...ipv4Only(...fastPathRules(base)),
         'ct state established,related accept',
         `${isOurs('iifgroup')} jump forward_ours`,
@@ -164,6 +169,7 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
       hook: 'type filter hook input priority filter; policy accept;',
       rules: [
         ...(base.vxlanGuard?.input ?? []),
+        ...egressJumps(family),
         `ct status dnat ct original ${ip} daddr @vip_addresses meta l4proto tcp reject with tcp reset`,
         `ct status dnat ct original ${ip} daddr @vip_addresses reject`,
         `meta iifgroup @internal ct state new meta l4proto != ${icmp} drop`,
@@ -176,6 +182,7 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
     // DNAT to this host, whose input chain rejects the connection. ICMP errors for an unreachable address are
     // rate-limited.
     [NO_TASKS_CHAIN]: { rules: [`dnat to ${ip} daddr map @gateways`] },
+    ...egressChains(family, base.metadataAddresses),
     ...(family === 4 ? clusterChains(base) : ipv6Chains(base)),
   };
 }

@@ -3,6 +3,7 @@ import { DEFAULT_PROJECT, shortName } from '@skep/model';
 import type { WireEndpoint, WirePolicy } from '@skep/wire';
 
 import type { ActiveOverlay } from '../state/active-overlays.ts';
+import { hasNoDestinations } from '../state/egress.ts';
 import {
   projectFinder,
   projectOfContainer,
@@ -58,6 +59,8 @@ interface Client extends Caller {
   /** Names the chains. */
   readonly id: string;
   readonly policy?: WirePolicy | undefined;
+  /** It cannot send queries to the host's resolvers. */
+  readonly isDnsClosed?: boolean;
 }
 
 const OTHER_CLIENTS: Client = { id: 'default', project: DEFAULT_PROJECT, isConfined: false };
@@ -146,7 +149,8 @@ class PolicyPlanner {
     }
     const hasOwnRules = policy !== undefined && (policy.allowTo ?? policy.nodePorts) !== undefined;
     const own = hasOwnRules ? { id: `service_${policy.serviceId}`, policy } : { id: `project_${project}` };
-    const client = isConfined ? { ...own, project, isConfined } : OTHER_CLIENTS;
+    const isDnsClosed = hasNoDestinations(container, this.#input.cluster);
+    const client = isConfined ? { ...own, project, isConfined, isDnsClosed } : OTHER_CLIENTS;
     return container.attachments.flatMap((attachment): GuardedPort[] => {
       const { networkId, endpointId, address = '' } = attachment;
       const network = this.#input.localNetworks.find(({ id }) => id === networkId);
@@ -217,23 +221,27 @@ class PolicyPlanner {
           ? []
           : [
               ...acceptRules(direction, server, grants),
-              ...this.#resolverRules(direction),
+              ...this.#resolverRules(direction, client),
               deny(direction, 'allow-to'),
             ]),
       ];
     });
   }
 
-  #portsChain(direction: Direction, caller: Caller): string {
-    const { project, isConfined } = caller;
-    return this.#chain(`${direction.name}_ports_${isConfined ? `confined_${project}` : 'open'}`, () => [
+  #portsChain(direction: Direction, caller: Client): string {
+    const { project, isConfined, isDnsClosed = false } = caller;
+    const kind = isConfined ? `${isDnsClosed ? 'closed' : 'confined'}_${project}` : 'open';
+    return this.#chain(`${direction.name}_ports_${kind}`, () => [
       ...this.#nodes.rulesFor(direction, caller),
-      ...(isConfined ? [...this.#resolverRules(direction), deny(direction, 'node-ports')] : []),
+      ...(isConfined ? [...this.#resolverRules(direction, caller), deny(direction, 'node-ports')] : []),
     ]);
   }
 
   /** A task on the default bridge sends its queries to the host's resolvers itself. */
-  #resolverRules(direction: Direction): string[] {
+  #resolverRules(direction: Direction, { isDnsClosed = false }: Client): string[] {
+    if (isDnsClosed) {
+      return [];
+    }
     const { naming, host } = this.#input;
     const resolvers = (host.resolvers ?? []).filter((address) => parseIp(address)?.family === 4);
     const match = `meta l4proto { tcp, udp } th ${direction.port} ${String(DNS_PORT)} ${onBridge(naming, direction)}`;

@@ -1,7 +1,9 @@
 import { parseIp } from '@skep/kernel';
 
 import type { KernelObject } from '../kernel/kernel-object.ts';
+import { INBOUND_ONLY_SET, NO_METADATA_SET, bridgeEgress } from '../nft/egress-rules.ts';
 import type { ActiveOverlay } from '../state/active-overlays.ts';
+import { inboundOnlyInterface } from '../state/egress.ts';
 import { bridgedVethName, overlayGroup, routedVethName } from '../state/naming.ts';
 import type { LocalAttachment, LocalContainer, LocalPublication } from '../state/state.ts';
 import { enableIpv6, hasFastPath, routeLocalnet } from './host-parts.ts';
@@ -18,6 +20,29 @@ export function planContainer(part: Part, container: LocalContainer, context: Pl
     }
   }
   container.publications.forEach((port) => planPublication(part, port));
+  planEgress(part, container, context);
+}
+
+function planEgress(part: Part, container: LocalContainer, { input, networks }: PlanContext): void {
+  const { naming, host, localNetworks } = input;
+  const inboundOnly = inboundOnlyInterface(container, (id) => networks.get(id))?.address;
+  if (inboundOnly !== undefined) {
+    part.element(4, INBOUND_ONLY_SET, inboundOnly);
+  }
+  if (container.egress?.allowsMetadata !== false) {
+    return;
+  }
+  for (const { networkId, endpointId, address, ipv6 } of container.attachments) {
+    if (ipv6 !== undefined) {
+      part.element(6, NO_METADATA_SET, ipv6.address);
+    }
+    if (address !== undefined) {
+      part.element(4, NO_METADATA_SET, address);
+      if (host.hasBridgeFilter === true && localNetworks.some(({ id }) => id === networkId)) {
+        part.table('bridge', bridgeEgress(bridgedVethName(naming, endpointId), address, host.metadataAddresses ?? []));
+      }
+    }
+  }
 }
 
 function vethObjects(

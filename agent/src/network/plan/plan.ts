@@ -19,7 +19,9 @@ export interface NetworkPlan {
   /** The IPv6 table. Undefined if no network has IPv6. */
   readonly nft6: NftLedger | undefined;
   /** Undefined while the cluster has neither a project nor a network policy. */
-  readonly policy: { readonly inet: NftLedger; readonly bridge: NftLedger | undefined } | undefined;
+  readonly policy: NftLedger | undefined;
+  /** Undefined while no container on a bridge is isolated or has egress limits. */
+  readonly bridgeFilter: NftLedger | undefined;
   /** See `ClusterTopology.isCached`. */
   readonly isCached: boolean | undefined;
   /** By task address. */

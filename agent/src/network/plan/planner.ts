@@ -35,7 +35,6 @@ export class NetworkPlanner {
   #last: { readonly input: PlanInput; readonly context: PlanContext; readonly plan: NetworkPlan } | undefined;
   /** The networks whose endpoints the policy tables name. */
   #policyNetworks = new Set<string>();
-  #hasBridgePolicy = false;
 
   /**
    * Returns the plan, whose ledgers are the same objects in every call. `input` must be another object if anything but
@@ -104,7 +103,6 @@ export class NetworkPlanner {
       return endpointsOn(overlay, endpoints).sort((a, b) => (a.id < b.id ? -1 : 1));
     };
     const policy = planPolicy(input, [...overlays.values()].flat(), endpointsOf);
-    this.#hasBridgePolicy = policy?.bridge !== undefined;
     this.#replan('host', 'policy', (part) => {
       for (const table of ['inet', 'bridge'] as const) {
         if (policy?.[table] !== undefined) {
@@ -135,10 +133,8 @@ export class NetworkPlanner {
       flows,
       nft: tables[4],
       nft6: hasIpv6 ? tables[6] : undefined,
-      policy: input.cluster?.isolation && {
-        inet: tables.inet,
-        bridge: this.#hasBridgePolicy ? tables.bridge : undefined,
-      },
+      policy: input.cluster?.isolation && tables.inet,
+      bridgeFilter: tables.bridge.chains.size > 0 ? tables.bridge : undefined,
       isCached: input.cluster?.isCached,
       udpPorts: planUdpPorts(input, active, udpMesh.values),
       tunnel: planTunnel(input, active, nodes),

@@ -9,7 +9,7 @@ import { ourTables, renderNftDelta, renderNftRemoval, renderNftTable } from '../
 import type { NftDelta, NftModel, OurTables } from '../nft/render-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 
-type Plan = Pick<NetworkPlan, 'nft' | 'nft6' | 'policy' | 'isCached'>;
+type Plan = Pick<NetworkPlan, 'nft' | 'nft6' | 'policy' | 'bridgeFilter' | 'isCached'>;
 
 interface TableChanges {
   readonly deltas: ReadonlyMap<string, NftDelta>;
@@ -74,12 +74,12 @@ export class NftTables {
   }
 
   /** Returns the tables to change. One without a model is removed. */
-  #desired({ nft, nft6, policy, isCached }: Plan): Map<string, NftLedger | undefined> {
+  #desired({ nft, nft6, policy, bridgeFilter, isCached }: Plan): Map<string, NftLedger | undefined> {
     const { ipv4, ipv6, inet, bridge } = this.#names;
     const desired = new Map<string, NftLedger | undefined>().set(ipv4, nft).set(ipv6, nft6);
     // The saved state can be older than the rules in the kernel. It could reopen a path, or reset an allowed connection.
     const isKept = isCached === true && this.#present.has(inet) && !this.#applied.has(inet);
-    return isKept ? desired : desired.set(inet, policy?.inet).set(bridge, policy?.bridge);
+    return isKept ? desired : desired.set(inet, policy).set(bridge, bridgeFilter);
   }
 
   /** Takes the models' changes. A table is replaced, by an `nft` script, if it may differ from its model's last state. */

@@ -34,6 +34,10 @@ export interface HostFacts {
   readonly earlierContainers: ReadonlySet<string>;
   /** Mesh ports, as `tcp/8080`, that are reserved or that a host process holds. They are skipped. */
   readonly heldPorts: ReadonlySet<string>;
+  /** The addresses and subnets of the cloud's metadata service. */
+  readonly metadataAddresses?: readonly string[];
+  /** Whether the kernel has the bridge family of nftables. */
+  readonly hasBridgeFilter?: boolean;
   /** The DNS servers of containers that set none. */
   readonly resolvers?: readonly string[];
   /** Ports of services that a host process holds on IPv6. They are published only on IPv4. */

@@ -1,5 +1,6 @@
 import { defined, type IpFamily } from '@skep/kernel';
 import type {
+  WireEgress,
   WireEndpoint,
   WireGuardPeer,
   WireNetwork,
@@ -34,7 +35,7 @@ export interface ClusterTopology {
   readonly managers?: readonly string[] | undefined;
 }
 
-export interface ClusterNetworkState extends ClusterTopology {
+export interface ClusterNetworkState extends ClusterTopology, Pick<ClusterUpdate, 'egress'> {
   readonly services: readonly WireService[];
   /** One per running task and network, those of this host included. */
   readonly endpoints: readonly WireEndpoint[];
@@ -49,11 +50,16 @@ export interface ClusterUpdate {
   /** By ID. Undefined removes the object. */
   readonly services: ReadonlyMap<string, WireService | undefined>;
   readonly endpoints: ReadonlyMap<string, WireEndpoint | undefined>;
+  /** The limits of the services that have a task on this host, by ID. Absent if they have not changed. */
+  readonly egress?: Readonly<Record<string, WireEgress>> | undefined;
+  /** Whether this host's proxy serves a name. Absent if it has not changed. */
+  readonly isDomain?: (name: string) => boolean;
 }
 
-export function completeUpdate({ services, endpoints, ...topology }: ClusterNetworkState): ClusterUpdate {
+export function completeUpdate({ services, endpoints, egress, ...topology }: ClusterNetworkState): ClusterUpdate {
   return {
     topology,
+    ...(egress && { egress }),
     isComplete: true,
     services: new Map(services.map((service) => [service.id, service])),
     endpoints: new Map(endpoints.map((endpoint) => [endpoint.id, endpoint])),
@@ -113,6 +119,8 @@ export interface LocalContainer {
   /** Task the container runs, from the label `com.docker.swarm.task.id`. */
   readonly taskId?: string;
   readonly serviceId?: string | undefined;
+  /** The limits on its outbound traffic. A standalone container has none. */
+  readonly egress?: WireEgress;
   /** A task with a health check that has not been seen serving yet. */
   readonly isStarting?: boolean;
   /** Published names and service endpoints count only while the container's process runs. */

@@ -70,7 +70,7 @@ for (const [step, { cluster, ...rest }] of histories.flat().entries()) {
   for (const [name, model] of [
     ['ipv4', planned.nft],
     ['ipv6', planned.nft6],
-    ['inet', planned.policy?.inet],
+    ['inet', planned.policy],
   ] as const) {
     if (model !== undefined) {
       await applyNft(renderNftTable(theirs[name], model));

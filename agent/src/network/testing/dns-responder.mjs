@@ -1,4 +1,4 @@
-// Answers each DNS query over UDP at port 53 with the same IPv4 address. Argument: the address.
+// Answers each DNS query over UDP at port 53 with the same IPv4 address. Arguments: that address, listen address.
 import { createSocket } from 'node:dgram';
 
 const address = process.argv[2].split('.').map(Number);
@@ -10,4 +10,4 @@ server.on('message', (query, client) => {
   const answer = Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4, ...address]);
   server.send(Buffer.concat([header, question, answer]), client.port, client.address);
 });
-server.bind(53, '0.0.0.0');
+server.bind(53, process.argv[3] ?? '0.0.0.0');

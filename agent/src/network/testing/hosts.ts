@@ -1,5 +1,5 @@
 import { fork, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import type { ChildProcess, StdioOptions } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,6 +13,7 @@ import { mountsBelow } from '../../engine/testing/leftovers.ts';
 import { TunnelDevice } from '../encryption/tunnel-device.ts';
 import { runChild } from '../kernel/child.ts';
 import { NetnsDirectory } from '../kernel/netns.ts';
+import type { NetworkManagerOptions } from '../network-options.ts';
 import { DEFAULT_NAMING } from '../state/naming.ts';
 import type { HostResponse, HostCall, HostCommand, HostCommands } from './host-process.ts';
 
@@ -21,6 +22,7 @@ export class TestHosts {
   readonly #root = mkdtempSync(join(tmpdir(), 'skep-net-itest-'));
   readonly #netns = new NetnsDirectory(join(this.#root, 'hosts'));
   readonly #hosts: TestHost[] = [];
+  readonly #programs: ChildProcess[] = [];
 
   /** Creates the switch, `count` hosts (from 10.88.0.1) and a client (10.88.0.200). */
   static async create(count: number): Promise<TestHosts> {
@@ -67,7 +69,14 @@ export class TestHosts {
     return shell(this.#netns, 'client', command);
   }
 
+  /** Starts a program in the client's namespace that runs until the test ends. */
+  serveOnClient(command: string, args: readonly string[]): void {
+    const stdio: StdioOptions = ['ignore', 'ignore', 'inherit'];
+    this.#programs.push(this.#netns.enter('client', () => spawn(command, args, { stdio })));
+  }
+
   async close(): Promise<void> {
+    this.#programs.forEach((program) => program.kill('SIGKILL'));
     for (const host of this.#hosts) {
       await host.removeTunnel();
       host.kill();
@@ -87,6 +96,7 @@ export interface ContainerInput {
   readonly taskId?: string;
   readonly serviceId?: string;
   readonly hasHealthcheck?: boolean;
+  readonly isBuild?: boolean;
   readonly dns?: NetworkRequest['dns'];
   readonly publications?: NetworkRequest['publications'];
 }
@@ -98,6 +108,7 @@ export class TestHost {
   readonly containers = new Map<string, LiveNetwork>();
   /** For the next {@link start}. */
   wireguardPort = 0;
+  options: Pick<NetworkManagerOptions, 'nameservers' | 'metadataAddresses'> = {};
   readonly #netns: NetnsDirectory;
   readonly #root: string;
   readonly #programs: ChildProcess[] = [];
@@ -138,7 +149,7 @@ export class TestHost {
     const [stateDir, runDir] = [join(this.#root, 'data'), join(this.#root, 'run')];
     await this.call(
       'open',
-      defined({ stateDir, runDir, kernelRelease, nftVersion, wireguard: { port: this.wireguardPort } }),
+      defined({ ...this.options, stateDir, runDir, kernelRelease, nftVersion, wireguard: { port: this.wireguardPort } }),
     );
     await this.call('adopt', [...this.containers.values()]);
   }
@@ -195,6 +206,7 @@ export class TestHost {
       publishAllPorts: false,
       exposedPorts: [],
       hasHealthcheck: input.hasHealthcheck ?? false,
+      isBuild: input.isBuild ?? false,
       dns: input.dns ?? {},
       labels: {
         ...(input.taskId === undefined ? {} : { 'com.docker.swarm.task.id': input.taskId }),

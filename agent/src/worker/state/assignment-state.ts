@@ -1,4 +1,4 @@
-import type { LogSettings, Task } from '@skep/model';
+import type { LogSettings } from '@skep/model';
 import {
   ASSIGNMENT_KINDS,
   type AssignmentChange,
@@ -16,12 +16,13 @@ import {
   type WireProxy,
   type WireRoutes,
   type WireService,
+  type WireTask,
   type WireUsers,
 } from '@skep/wire';
 
 /** This node's assignments, by kind and ID. */
 export interface AssignmentState {
-  readonly tasks: Map<string, Task>;
+  readonly tasks: Map<string, WireTask>;
   readonly secrets: Map<string, WirePayload>;
   readonly configs: Map<string, WirePayload>;
   readonly networks: Map<string, WireNetwork>;

@@ -1,11 +1,12 @@
 import { lookup as lookUp } from 'node:dns';
 import { BlockList, isIP, isIPv6, type LookupFunction } from 'node:net';
 
+import { METADATA_ADDRESSES } from '@skep/model/cloud-metadata';
+
 const METADATA = new BlockList();
 METADATA.addSubnet('169.254.0.0', 16, 'ipv4');
 METADATA.addSubnet('fe80::', 10, 'ipv6');
-METADATA.addAddress('fd00:ec2::254', 'ipv6');
-METADATA.addAddress('100.100.100.200', 'ipv4');
+METADATA_ADDRESSES.forEach((address) => METADATA.addAddress(address, isIPv6(address) ? 'ipv6' : 'ipv4'));
 
 /** Whether an address is link-local or a cloud metadata endpoint, which serves the host's credentials. */
 export function isMetadataAddress(host: string): boolean {

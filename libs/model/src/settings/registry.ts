@@ -288,6 +288,11 @@ export const SETTINGS = {
     type: projectNames,
     help: 'other projects that may use the published ports and domains',
   },
+  'skep.network.allow-metadata': {
+    ...SWITCH,
+    help: "let the tasks reach the cloud's metadata service, which has the credentials of the node",
+    permission: 'host.network',
+  },
   'skep.network.node-ports': {
     type: portRules,
     help: 'ports of the nodes that the tasks may connect to, although they are isolated',

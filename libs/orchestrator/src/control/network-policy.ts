@@ -1,5 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import { isSidecar, isTerminalState, supports, type ServiceSpec } from '@skep/model';
+import { ALLOW_METADATA_LABEL } from '@skep/model/cloud-metadata';
 import { POLICY_LABELS, hasNetworkPolicy } from '@skep/model/network-policy';
 import type { ReadTx } from '@skep/store';
 
@@ -12,7 +13,7 @@ import { invalidField } from './env.ts';
  * @throws SwarmError `invalid_argument`, or `failed_precondition` that names the nodes to upgrade.
  */
 export function assertNetworkPolicy(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
-  const label = Object.values(POLICY_LABELS).find((each) => spec.labels?.[each] !== undefined);
+  const label = [...Object.values(POLICY_LABELS), ALLOW_METADATA_LABEL].find((each) => spec.labels?.[each] !== undefined);
   if (label === undefined) {
     return;
   }
@@ -28,7 +29,7 @@ export function assertNetworkPolicy(spec: ServiceSpec, tx: ReadTx, stored: Servi
       `label ${label} has no effect on the host network; use an overlay network, or remove the label`,
     );
   }
-  if (!hasNetworkPolicy(stored ?? {})) {
+  if (hasNetworkPolicy(spec) && !hasNetworkPolicy(stored ?? {})) {
     assertManagersSupport(tx, 'networkPolicies', 'network policies');
     assertNodesEnforce(tx, spec.name);
   }

@@ -58,6 +58,7 @@ export class StageNetwork {
       publications: [],
       publishAllPorts: false,
       exposedPorts: [],
+      isBuild: true,
       dns: {},
       labels: {},
       sysctls: {},

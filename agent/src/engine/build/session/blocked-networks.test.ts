@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { blockedNetworksOf, isInNetworks } from './blocked-networks.ts';
+import { blockedNetworksOf, downloadCheckOf, isInNetworks } from './blocked-networks.ts';
 
 const networks = blockedNetworksOf(['198.51.100.7', '203.0.113.0/25', '2001:db8:1::/64']);
 
@@ -19,4 +19,12 @@ test.each([
   ['fe80::1', true],
 ])('%s is blocked: %s', (address, expected) => {
   expect(isInNetworks(networks, address)).toBe(expected);
+});
+
+test("an administrator's build downloads from its host, but not from a metadata service", () => {
+  const check = downloadCheckOf({ request: {}, context: { networks: undefined } });
+  for (const address of ['169.254.169.254', '::ffff:169.254.169.254', 'fd20:ce::254', '168.63.129.16']) {
+    expect(() => check('name', address)).toThrow('metadata service');
+  }
+  expect(() => check('name', '127.0.0.1')).not.toThrow();
 });

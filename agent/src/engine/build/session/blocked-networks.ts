@@ -2,6 +2,10 @@ import { BlockList, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 
 import { SwarmError } from '@skep/kernel';
+import { METADATA_ADDRESSES } from '@skep/model/cloud-metadata';
+
+import type { BuildRequest } from '../../api/build-api.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 
 /** Unspecified, loopback, link-local, multicast and broadcast addresses, and the metadata services of clouds. */
 const SPECIAL_NETWORKS: readonly string[] = [
@@ -9,11 +13,10 @@ const SPECIAL_NETWORKS: readonly string[] = [
   '127.0.0.0/8',
   '169.254.0.0/16',
   '224.0.0.0/3',
-  '100.100.100.200',
   '::/127',
   'fe80::/10',
   'ff00::/8',
-  'fd00:ec2::254',
+  ...METADATA_ADDRESSES,
 ];
 
 /** Returns the addresses and subnets that an isolated build cannot reach: `requested`, and those of this host. */
@@ -35,15 +38,22 @@ export function isInNetworks(networks: readonly string[], address: string): bool
 
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');
 
-/** Returns the check for the downloads of a build, or undefined if it is not isolated. */
-export function downloadCheckOf(
-  requested: readonly string[] | undefined,
-): ((host: string, address: string) => void) | undefined {
-  if (requested === undefined) {
-    return undefined;
-  }
+/** Returns the check for the downloads of a build, which the daemon makes from the host's network. */
+export function downloadCheckOf({
+  request: { blockedNetworks },
+  context,
+}: {
+  readonly request: Pick<BuildRequest, 'blockedNetworks'>;
+  readonly context: Pick<EngineContext, 'networks'>;
+}): (host: string, address: string) => void {
   return (host, address) => {
-    if (isInNetworks(blockedNetworksOf(requested), address)) {
+    if (isInNetworks(context.networks?.metadataAddresses ?? METADATA_ADDRESSES, address)) {
+      throw new SwarmError(
+        'permission_denied',
+        `cannot download from ${host}: ${address} is an address of the cloud's metadata service, which builds cannot reach; pass the value as a build secret instead`,
+      );
+    }
+    if (blockedNetworks !== undefined && isInNetworks(blockedNetworksOf(blockedNetworks), address)) {
       throw new SwarmError(
         'permission_denied',
         `cannot download from ${host}: ${address} is an address of a node or its containers, which requires the permission host.network; put the file in the build context instead`,

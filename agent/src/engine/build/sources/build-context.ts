@@ -82,7 +82,7 @@ export async function openSource(
         path,
         signal,
         proxies: build.registries.proxies,
-        checkAddress: downloadCheckOf(request.blockedNetworks),
+        checkAddress: downloadCheckOf(build),
       });
       if (!hasArchiveHeader(await buffer(createReadStream(path, { end: 511 })))) {
         return { directory: workspace.newDirectory(), text: await readShortText(path) };

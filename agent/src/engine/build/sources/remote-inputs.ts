@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { lookup } from 'node:dns/promises';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,7 +28,7 @@ export interface FetchedInput {
 
 /** Downloads the file of `ADD URL` and verifies its checksum. A file with an ETag is cached for conditional requests. */
 export async function download(
-  { request, workspace, signal, registries, contextCopies }: Build,
+  { request, context, workspace, signal, registries, contextCopies }: Build,
   { url, name, checksum }: Extract<Input, { kind: 'url' }>,
 ): Promise<FetchedInput> {
   const source = unwrap(parseSourceUrl(url));
@@ -43,7 +44,7 @@ export async function download(
     path,
     signal,
     proxies: registries.proxies,
-    checkAddress: downloadCheckOf(request.blockedNetworks),
+    checkAddress: downloadCheckOf({ request, context }),
     etag: request.noCache === true ? undefined : copy.versions.get(name),
   });
   if (fetched === undefined) {
@@ -89,6 +90,7 @@ export async function checkOut(
     );
   }
   const source = parseGitUrl(url);
+  await checkGitHost(build, source.repository);
   const root = workspace.newDirectory();
   const commit = await fetchGitSource(source, root, signal, await gitEnvironment(build, source.repository));
   const expected = [checksum, source.checksum ?? ''].find((prefix) => !commit.startsWith(prefix));
@@ -110,6 +112,15 @@ export async function checkOut(
     directory,
     digest: cacheKey(commit, source.directory, isKept && url, source.hasSubmodules ?? true),
   };
+}
+
+/** A name that this host cannot resolve is left to Git, which may use an HTTP proxy. */
+async function checkGitHost(build: Build, repository: string): Promise<void> {
+  const url = URL.parse(repository);
+  if (url?.protocol.startsWith('http') === true) {
+    const found = await lookup(url.hostname.replace(/^\[|\]$/g, ''), { all: true }).catch(() => []);
+    found.forEach(({ address }) => downloadCheckOf(build)(url.host, address));
+  }
 }
 
 /** Git uses the agent of `--ssh default`, and the secrets `GIT_AUTH_HEADER` and `GIT_AUTH_TOKEN`. */

@@ -4,6 +4,7 @@ import { isAwaitingPort } from '@skep/model/port-readiness';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { portSettingsOf } from './port-settings.ts';
+import { egressOf } from './task-egress.ts';
 import { defaultHostnameOf } from './task-hostnames.ts';
 import { EVERYWHERE, RESTRICTED, ROUTED, isAssigned, isLive, networkIdsOf, reachOf } from './wire-objects.ts';
 import { keyRotationOf, wireGuardLabelOf } from './wireguard-assignments.ts';
@@ -131,7 +132,7 @@ export class SubscriberIndex<L extends Subscriber> {
 
   /**
    * A service affects the nodes on its networks. Its ingress ports affect all nodes, and its domains, policy, host ports,
-   * stop settings and digests the nodes of its tasks.
+   * egress limits, stop settings and digests the nodes of its tasks.
    */
   #ofService(
     tx: TasksOfServices,
@@ -159,6 +160,7 @@ export class SubscriberIndex<L extends Subscriber> {
     } else if (
       hasHostPorts ||
       !isDeepEqual(was, is) ||
+      !isDeepEqual(egressOf(before), egressOf(after)) ||
       !isDeepEqual(before?.imageDigests, after?.imageDigests)
     ) {
       tx.tasksByService(id).forEach(({ nodeId }) => {

@@ -4,6 +4,7 @@ import type { WireTask } from '@skep/wire';
 
 import type { AssignmentView } from './assignment-view.ts';
 import type { DesiredObject } from './change-cache.ts';
+import { egressOf } from './task-egress.ts';
 import { withRevisionDigest } from './task-image.ts';
 import { withPreflight } from './task-preflight.ts';
 import { portCheckOf } from './task-traffic.ts';
@@ -44,13 +45,14 @@ export function desiredTask(
   const portCheck = sessionSupports(sessionLevel, 'portReadiness')
     ? portCheckOf(task, service, view.tx.cluster())
     : undefined;
+  const egress = egressOf(service);
   const change = {
     op: 'put',
     kind: 'task',
     id,
-    value: portCheck ? { ...value, portCheck } : value,
+    value: { ...value, ...(portCheck && { portCheck }), ...(egress && { egress }) },
   } as const;
-  return { change, fingerprint: taskFingerprint(value) + JSON.stringify(portCheck ?? '') };
+  return { change, fingerprint: taskFingerprint(value) + JSON.stringify([portCheck, egress?.allowsMetadata]) };
 }
 
 /** Excludes `status`, which the agent reports itself. Only control plane decisions, and a stale status, cause a resend. */

@@ -225,6 +225,7 @@ const SAMPLES = {
         },
       },
       specVersion: 1,
+      ...(step.value % 4 >= 2 && { hasSafeDefaults: true }),
       endpoint: {
         mode: 'vip',
         ports:
