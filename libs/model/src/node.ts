@@ -93,6 +93,11 @@ export const Node = z.strictObject({
   manager: ManagerStatus.optional(),
   /** The node's VXLAN endpoint, if it differs from `status.addr`. */
   dataPathAddr: z.string().optional(),
+  /**
+   * All overlay traffic between this node and the others goes through WireGuard. Recorded when the node joins with a
+   * public data path address, or gets one.
+   */
+  hasEncryptedLinks: z.literal(true).optional(),
   /** The last source address of its sessions that the node has not reported itself. */
   natAddr: z.string().optional(),
   certificate: z

@@ -101,7 +101,7 @@ export const setupEn = {
     'exposed.wireguard': 'Allow only the nodes in your firewall.',
     'exposed.vxlan': 'Allow only the nodes in your firewall.',
     'exposed.published': 'Block those that are not public in your firewall.',
-    'exposed.plainText': 'Enable encryption, then recreate the networks.',
+    'exposed.plainText': 'Open the WireGuard port (7947/udp) between the nodes, then enable encryption.',
     'subnet.overlap': 'Set other address pools, then recreate the network. Ingress follows the pools.',
     'subnet.nearby': 'If your VPC or LAN uses these addresses, set other pools and recreate the networks.',
     'subnet.poolsFull': 'Set larger address pools.',

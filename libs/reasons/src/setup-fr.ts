@@ -105,7 +105,7 @@ export const setupFr = {
     'exposed.wireguard': 'N’autorisez que les nœuds dans votre pare-feu.',
     'exposed.vxlan': 'N’autorisez que les nœuds dans votre pare-feu.',
     'exposed.published': 'Bloquez dans votre pare-feu ceux qui ne sont pas publics.',
-    'exposed.plainText': 'Activez le chiffrement, puis recréez les réseaux.',
+    'exposed.plainText': 'Ouvrez le port WireGuard (7947/udp) entre les nœuds, puis activez le chiffrement.',
     'subnet.overlap': 'Changez les pools d’adresses, puis recréez le réseau. Ingress suit les pools.',
     'subnet.nearby': 'Si votre VPC ou LAN utilise ces adresses, changez les pools et recréez les réseaux.',
     'subnet.poolsFull': 'Définissez des pools d’adresses plus grands.',

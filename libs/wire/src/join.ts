@@ -59,6 +59,10 @@ export const JoinInfoResponse = z.object({
       managerAddrs: z.array(z.string()).max(64),
       isEncrypted: z.boolean(),
       isStrict: z.boolean(),
+      /** A node has a public address, so that every node needs WireGuard to reach it. */
+      hasEncryptedLinks: z.boolean().optional(),
+      /** Names some of the nodes that cannot encrypt, each with the cause. */
+      encryptionProblems: z.string().optional(),
     })
     .optional(),
   /** The addresses that have passed `check`, in its order. */

@@ -29,6 +29,8 @@ export const WirePortSettings = z.strictObject({
   dockerPort: z.int().optional(),
   takeoverDelayMs: z.int().optional(),
   strictNodeAddresses: z.boolean().optional(),
+  /** The receiving node has `hasEncryptedLinks`, so it does not use the VXLAN port. */
+  hasEncryptedLinks: z.literal(true).optional(),
 });
 export type WirePortSettings = z.infer<typeof WirePortSettings>;
 
@@ -41,6 +43,8 @@ export const WirePeer = z.strictObject({
   /** Other IPv4 addresses from which its packets can arrive. */
   otherAddrs: z.array(z.string()).optional(),
   isReady: z.boolean(),
+  /** See `Node.hasEncryptedLinks`. */
+  hasEncryptedLinks: z.literal(true).optional(),
 });
 export type WirePeer = z.infer<typeof WirePeer>;
 

@@ -158,3 +158,25 @@ describe('hosts with a public and a private interface', () => {
     await expect.poll(results, WAIT).toEqual([true, true, true, true]);
   });
 });
+
+describe('a node with a public address that joins a cluster with plain networks', () => {
+  const { fixture, swarm, on, join, deploy, expectHello } = cluster('two-nics');
+
+  test('exchanges only WireGuard packets, and doctor finds no fault in its data path', async () => {
+    await swarm('init --advertise-addr 10.0.0.2');
+    const rules =
+      'table ip seen { chain in { type filter hook prerouting priority -400; udp dport 4789 counter; }; }';
+    const address = /203\.0\.113\.\d+|198\.51\.100\.\d+/.exec(await must(on('h2', ['ip', '-4', 'address'])))?.[0];
+    expect(await join('worker', `--data-path-addr ${address} 10.0.0.2:2377`)).toMatchObject({ exitCode: 0, stderr: '' });
+    await deploy();
+    await Promise.all(['h1', 'h2'].map((host) => must(on(host, ['nft', rules]))));
+    await expectHello(fixture.lab.client([...CURL, `http://${PUBLIC}:8080`]));
+    await expectHello(fixture.lab.client([...CURL, '-k', '--connect-to', `::${PUBLIC}:`, 'https://app.test']));
+    await expect.poll(async () => (await swarm('node inspect h1 h2')).match(/"isDataPathProbed": true/g), WAIT).toHaveLength(2);
+    expect(await swarm('node inspect h1 h2')).not.toMatch(/dataPathBlocked|dataPathMtu/);
+    expect((await fixture.swarm('h1', 'doctor')).stdout).not.toContain('plain text');
+    for (const host of ['h1', 'h2']) {
+      expect(await must(on(host, ['nft', 'list table ip seen']))).toContain('packets 0');
+    }
+  });
+});

@@ -1,10 +1,10 @@
 import { WIREGUARD_OVERHEAD_BYTES, isEncryptedNetwork } from '@skep/model';
 import type { WirePeer } from '@skep/wire';
 
-import type { ActiveOverlay } from '../state/active-overlays.ts';
+import { hasEncryptedLinks, isEncryptedLink, type ActiveOverlay } from '../state/active-overlays.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 
-/** The desired WireGuard device, which carries the VXLAN packets of all encrypted networks. */
+/** The desired WireGuard device, which carries the VXLAN packets of all encrypted networks and links. */
 export interface TunnelPlan {
   /** The data path address of this host. It is also its address inside the tunnel. */
   readonly address: string;
@@ -33,8 +33,8 @@ interface TunnelNodes {
 }
 
 /**
- * Plans the tunnel, or nothing if this host is on no encrypted network. Its peers are the nodes that share such a
- * network and have published a key. WireGuard drops packets for any other node.
+ * Plans the tunnel, or nothing if this host has no encrypted network or link. Its peers are the nodes that share
+ * one with it and have published a key. WireGuard drops packets for any other node.
  */
 export function planTunnel(
   { cluster, host }: PlanInput,
@@ -42,7 +42,7 @@ export function planTunnel(
   { peers, hosting, serving }: TunnelNodes,
 ): TunnelPlan | undefined {
   const networks = overlays.filter(({ network }) => isEncryptedNetwork(network.driverOpts));
-  if (cluster === undefined || networks.length === 0) {
+  if (cluster === undefined || (networks.length === 0 && !hasEncryptedLinks(cluster))) {
     return undefined;
   }
   const hasIngress = networks.some(({ network }) => network.isIngress);
@@ -51,13 +51,14 @@ export function planTunnel(
   // A host that was installed again has two nodes with one address. The ready one comes last and wins.
   for (const peer of [...peers.values()].sort((a, b) => Number(a.isReady) - Number(b.isReady))) {
     const key = keys.get(peer.nodeId);
-    if (key !== undefined && (hasIngress || hosting.has(peer.nodeId))) {
+    const isPermanent = hasIngress || isEncryptedLink(cluster, peer);
+    if (key !== undefined && (isPermanent || hosting.has(peer.nodeId))) {
       byAddress.set(peer.addr, {
         hostname: peer.hostname,
         publicKey: key.publicKey,
         address: peer.addr,
         port: key.port,
-        isExpected: peer.isReady && (hasIngress || serving.has(peer.nodeId)),
+        isExpected: peer.isReady && (isPermanent || serving.has(peer.nodeId)),
       });
     }
   }

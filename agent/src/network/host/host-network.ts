@@ -1,5 +1,6 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import { isEncryptedNetwork } from '@skep/model';
+import { isPublicAddress } from '@skep/model/node-addresses';
 
 import type { NameIndex } from '../dns/dns-names.ts';
 import { lazyNameIndex } from '../dns/lazy-names.ts';
@@ -43,6 +44,8 @@ export class HostNetwork {
   #observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasFastPath: false, hasNumberedMaps: false };
   readonly #options: HostNetworkOptions;
   #cluster: ClusterTopology | undefined;
+  /** The data path address that this process has seen first in the cluster. */
+  #firstAddress: string | undefined;
   #nodeIndexes: ReadonlyMap<string, number> = new Map();
   /** These are derived on first use. */
   #names: NameIndex | undefined;
@@ -90,6 +93,7 @@ export class HostNetwork {
       this.#nodeIndexes =
         nodeIds === undefined ? this.#nodeIndexes : assignNodeIndexes(this.#nodeIndexes, nodeIds);
       this.#cluster = cluster;
+      this.#firstAddress = cluster && (this.#firstAddress ?? cluster.self.dataPathAddr);
       this.#conflicts = this.#input = undefined;
     }
     if (publishing !== this.directory.publishing) {
@@ -244,7 +248,7 @@ export class HostNetwork {
   }
 
   #newInput(): PlanInput {
-    const cluster = this.#cluster;
+    const cluster = this.#cluster && withEncryptedMove(this.#cluster, this.#firstAddress);
     const conflicting = this.conflictingNetworks();
     return defined({
       naming: this.#options.naming,
@@ -271,6 +275,14 @@ export class HostNetwork {
           : { ...cluster, networks: cluster.networks.filter(({ id }) => !conflicting.has(id)) },
     });
   }
+}
+
+/** A host that has moved to a public address encrypts at once, before the leader has recorded the move. */
+function withEncryptedMove(cluster: ClusterTopology, firstAddress: string | undefined): ClusterTopology {
+  const { dataPathAddr } = cluster.self;
+  return dataPathAddr !== firstAddress && isPublicAddress(dataPathAddr)
+    ? { ...cluster, portSettings: { ...cluster.portSettings, hasEncryptedLinks: true } }
+    : cluster;
 }
 
 /**

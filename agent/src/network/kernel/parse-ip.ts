@@ -222,7 +222,7 @@ function isOurLink(naming: Naming, link: LinkEntry): boolean {
   const { devicePrefix } = naming;
   switch (kind) {
     case 'vxlan':
-      return new RegExp(`^${devicePrefix}x[0-9a-f]{1,6}$`).test(link.ifname);
+      return new RegExp(`^${devicePrefix}xw?[0-9a-f]{1,6}$`).test(link.ifname);
     case 'veth':
       return new RegExp(`^${devicePrefix}[vp][0-9a-f]{12}$`).test(link.ifname);
     case 'bridge':

@@ -2,9 +2,11 @@ import type { IpFamily } from '@skep/kernel';
 import { isEncryptedNetwork } from '@skep/model';
 import type { WirePeer } from '@skep/wire';
 
-import { endpointsOn, type ActiveOverlay } from '../state/active-overlays.ts';
+import { endpointsOn, hasEncryptedLinks, usablePeers, type ActiveOverlay } from '../state/active-overlays.ts';
 import { targetPortOf } from '../state/endpoint-targets.ts';
+import { tunnelVxlanPrefix } from '../state/naming.ts';
 import type { PlanInput } from '../state/plan-input.ts';
+import { ruleFor } from './policy-terms.ts';
 import type { NftChain } from './render-nft.ts';
 
 function chain(hook: string, rules: readonly string[]): NftChain {
@@ -78,4 +80,23 @@ export function udpReplyGuard(
     `meta iifgroup ${group} meta oifgroup != ${group} ct state new ` +
     `ip daddr ${setOf(nodes)} ip saddr . udp sport ${setOf(sources)} drop`;
   return [['forward_encrypted', chain('forward priority filter - 10', [rule])]];
+}
+
+/**
+ * Returns the chains for the encrypted links of plain networks. Such a link has a smaller MTU than the containers, and
+ * accepts no VXLAN packet from outside the tunnel.
+ */
+export function encryptedLinkChains(family: IpFamily, { cluster, naming }: PlanInput): [name: string, chain: NftChain][] {
+  if (cluster === undefined || !hasEncryptedLinks(cluster)) {
+    return [];
+  }
+  // Path MTU discovery alone would fail for a client of the mesh that gets no ICMP.
+  const clamp = ['iifname', 'oifname'].map(
+    (side) => `${side} "${tunnelVxlanPrefix(naming)}*" tcp flags syn tcp option maxseg size set rt mtu`,
+  );
+  const vxlan = `udp dport ${String(cluster.self.dataPathPort)}`;
+  const peers = usablePeers(cluster).flatMap((peer) => (peer.hasEncryptedLinks === true ? [peer.addr] : []));
+  const plain = cluster.portSettings?.hasEncryptedLinks === true ? [`${vxlan} drop`] : ruleFor(`${vxlan} ip saddr`, peers, 'drop');
+  const forward: [string, NftChain] = ['forward_links', chain('forward priority mangle', clamp)];
+  return family === 4 ? [forward, ['input_links', chain('input priority filter', plain)]] : [forward];
 }

@@ -1,4 +1,6 @@
 import type { IpFamily } from '@skep/kernel';
+
+import { tunnelVxlanPrefix } from '../state/naming.ts';
 import { INBOUND_ONLY_SET, NO_METADATA_SET, egressChains, egressJumps } from './egress-rules.ts';
 import type { VxlanGuard } from './vxlan-guard.ts';
 
@@ -223,7 +225,7 @@ function fastPathRules({ fastPathPriority, ...base }: BaseParameters): readonly 
  * A translated connection must outlive a pause, although conntrack misses its acknowledgements. Its mark shows that it got
  * the timeouts for that (`vip-timeouts.ts`), and its expiration that they still apply. A FIN removes the flow.
  */
-function fastPathChain({ fastPathPriority, markMask }: BaseParameters): Chains {
+function fastPathChain({ fastPathPriority, markMask, prefix }: BaseParameters): Chains {
   const matches = [
     'ct status and dnat == 0',
     `ct mark and ${markMask} == ${markMask} ct expiration > 30m`,
@@ -232,7 +234,13 @@ function fastPathChain({ fastPathPriority, markMask }: BaseParameters): Chains {
   return fastPathPriority === undefined
     ? {}
     : {
-        fast_path: { rules: matches.map((match) => `${match} meta priority set ${fastPathPriority} return`) },
+        fast_path: {
+          rules: [
+            // The devices of encrypted links have no programs.
+            ...['iifname', 'oifname'].map((side) => `${side} "${tunnelVxlanPrefix({ devicePrefix: prefix })}*" return`),
+            ...matches.map((match) => `${match} meta priority set ${fastPathPriority} return`),
+          ],
+        },
       };
 }
 

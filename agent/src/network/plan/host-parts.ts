@@ -5,9 +5,9 @@ import type { WirePeer } from '@skep/wire';
 
 import type { KernelObject, PolicyRule } from '../kernel/kernel-object.ts';
 import { baseTable } from '../nft/base-table.ts';
-import { encryptionGuard } from '../nft/encryption-guard.ts';
+import { encryptedLinkChains, encryptionGuard } from '../nft/encryption-guard.ts';
 import { ENTRY_ZONES_CHAIN, hex } from '../nft/nft-base.ts';
-import type { ActiveOverlay } from '../state/active-overlays.ts';
+import { deviceToward, type ActiveOverlay } from '../state/active-overlays.ts';
 import {
   BRIDGE_LINK_LOCAL,
   IPV6_FORWARDING,
@@ -23,7 +23,7 @@ import type { PlanInput } from '../state/plan-input.ts';
 import { poolsOf, type LocalNetwork } from '../state/state.ts';
 import type { Part } from './part.ts';
 import type { PlanContext } from './plan-context.ts';
-import { overlayMtu } from './plan.ts';
+import { overlayMtu, tunnelMtu } from './plan.ts';
 import { subnetRoutes } from './subnet-routes.ts';
 
 /** Plans the fixed chains, the routing rules and the bridges. */
@@ -38,6 +38,7 @@ export function planHost(part: Part, { input, overlays, ingress, hasIpv6 }: Plan
         active.filter((overlay) => overlay.family === family),
       ),
     );
+    part.chains(family, ...encryptedLinkChains(family, input));
     input.localNetworks.forEach((network) => planBridgeSets(part, family, network, input.naming));
   }
   part.objects(
@@ -158,9 +159,9 @@ export function planPeers(part: Part, { input, ingress, peers }: PlanContext): v
   if (ingress === undefined) {
     return;
   }
-  const { device } = ingress;
   const zones = new Map<string, string>();
   for (const peer of peers.usable.values()) {
+    const device = deviceToward(ingress, input.cluster, peer);
     part.objects(...peerObjects(device, peer));
     const index = input.host.nodeIndexes.get(peer.nodeId);
     if (index === undefined) {
@@ -195,17 +196,21 @@ export function peerObjects(device: string, { addr }: WirePeer): KernelObject[] 
   ];
 }
 
-/** Plans the device and the subnets of an overlay network. IPv6 uses the device of IPv4. */
+/** Plans the devices and the subnets of an overlay network. IPv6 uses the devices of IPv4. */
 export function planOverlay(part: Part, overlay: ActiveOverlay, { input }: PlanContext): void {
-  const { family, network, device, group } = overlay;
-  part.objects(...(family === 4 ? vxlanObjects(input, overlay) : [enableIpv6(device)]));
+  const { family, network, group } = overlay;
+  const devices = [overlay.device, ...(overlay.tunnelDevice === undefined ? [] : [overlay.tunnelDevice])];
+  for (const device of devices) {
+    part.objects(...(family === 4 ? vxlanObjects(input, overlay, device) : [enableIpv6(device)]));
+  }
   planIsolation(part, family, group, network.isInternal);
   if (network.isIngress && family === 4) {
     part.element(4, 'ingress_groups', hex(group));
   }
   for (const { subnet, gateway } of overlay.subnets) {
+    const address = `${gateway}/${family === 4 ? '32' : '128'}`;
     part.objects(
-      { kind: 'address', device, address: `${gateway}/${family === 4 ? '32' : '128'}` },
+      ...devices.map((device) => ({ kind: 'address', device, address }) as const),
       ...subnetRoutes(input.naming, network, subnet),
     );
     part.element(family, 'subnets', subnet);
@@ -216,11 +221,13 @@ export function planOverlay(part: Part, overlay: ActiveOverlay, { input }: PlanC
   }
 }
 
-function vxlanObjects({ cluster, naming, host }: PlanInput, overlay: ActiveOverlay): KernelObject[] {
+function vxlanObjects({ cluster, naming, host }: PlanInput, overlay: ActiveOverlay, device: string): KernelObject[] {
   if (cluster === undefined) {
     return [];
   }
-  const { device, network } = overlay;
+  const { network } = overlay;
+  const isSecond = device === overlay.tunnelDevice;
+  const isEncrypted = isSecond || isEncryptedNetwork(network.driverOpts);
   return [
     {
       kind: 'link',
@@ -228,11 +235,11 @@ function vxlanObjects({ cluster, naming, host }: PlanInput, overlay: ActiveOverl
       name: device,
       vni: network.vni,
       local:
-        host.isBehindNat === true && !isEncryptedNetwork(network.driverOpts) ? '' : cluster.self.dataPathAddr,
+        host.isBehindNat === true && !isEncrypted ? '' : cluster.self.dataPathAddr,
       port: cluster.self.dataPathPort,
-      ...(isEncryptedNetwork(network.driverOpts) ? { underlayNetns: naming.tunnelNetns } : {}),
+      ...(isEncrypted ? { underlayNetns: naming.tunnelNetns } : {}),
       macAddress: nodeMac(cluster.self.dataPathAddr),
-      mtu: overlayMtu(network, host.underlayMtu),
+      mtu: (isSecond ? tunnelMtu : overlayMtu)(network, host.underlayMtu),
       group: overlay.group,
       isUp: true,
     },
@@ -244,7 +251,7 @@ function vxlanObjects({ cluster, naming, host }: PlanInput, overlay: ActiveOverl
       device,
     },
     ...(network.isIngress ? [routeLocalnet(device)] : []),
-    ...(hasFastPath(host, overlay) ? [{ kind: 'shortcut', device, leadsTo: 'hosts' } as const] : []),
+    ...(hasFastPath(host, overlay) && !isSecond ? [{ kind: 'shortcut', device, leadsTo: 'hosts' } as const] : []),
   ];
 }
 

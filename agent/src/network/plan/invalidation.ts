@@ -1,5 +1,6 @@
 import { isDeepEqual } from '@skep/kernel';
 
+import { hasEncryptedLinks } from '../state/active-overlays.ts';
 import type { DirectoryChanges } from '../state/service-directory.ts';
 import { localStateOf, type PlanContext } from './plan-context.ts';
 
@@ -75,7 +76,7 @@ function basisOf({ input: { naming, host, cluster }, ingress }: PlanContext): un
     earlierContainers,
     ...facts
   } = host;
-  return [naming, facts, [...earlierContainers], cluster?.self, cluster?.portSettings, ingress?.network];
+  return [naming, facts, [...earlierContainers], cluster?.self, cluster?.portSettings, ingress?.network, hasEncryptedLinks(cluster)];
 }
 
 function changedNodes({ peers: before }: PlanContext, { peers: now }: PlanContext): ReadonlySet<string> {

@@ -27,7 +27,7 @@ export interface NetworkPlan {
   /** By task address. */
   readonly flows: Ledger<FlowTarget>;
   readonly udpPorts: UdpPorts;
-  /** Undefined if this host is on no encrypted network. */
+  /** Undefined if this host has neither an encrypted network nor an encrypted link. */
   readonly tunnel: TunnelPlan | undefined;
   /** The names of the local networks' devices. */
   readonly bridges: readonly string[];
@@ -62,4 +62,11 @@ export function overlayMtu(network: WireNetwork, underlayMtu: number): number {
     : underlayMtu -
         VXLAN_OVERHEAD_BYTES -
         (isEncryptedNetwork(network.driverOpts) ? WIREGUARD_OVERHEAD_BYTES : 0);
+}
+
+/** MTU of a plain network's device for encrypted links. Its containers keep theirs, so that they need no restart. */
+export function tunnelMtu(network: WireNetwork, underlayMtu: number): number {
+  const available = underlayMtu - VXLAN_OVERHEAD_BYTES - WIREGUARD_OVERHEAD_BYTES;
+  // Below its minimum, the kernel removes IPv6 from a device. The outer packets are fragmented instead.
+  return Math.min(overlayMtu(network, underlayMtu), Math.max(available, network.ipv6 ? IPV6_MTU_MIN : 0));
 }

@@ -5,7 +5,7 @@ import { planUdpPorts } from '../conntrack/udp-ports.ts';
 import { planTunnel } from '../encryption/tunnel-plan.ts';
 import { udpReplyGuard } from '../nft/encryption-guard.ts';
 import { planPolicy } from '../nft/plan-policy.ts';
-import { endpointsOn, type ActiveOverlay } from '../state/active-overlays.ts';
+import { endpointsOn, isEncryptedLink, type ActiveOverlay } from '../state/active-overlays.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 import type { DirectoryChanges } from '../state/service-directory.ts';
 import { BackendPools } from './backend-pools.ts';
@@ -127,7 +127,7 @@ export class NetworkPlanner {
     const active = [...overlays.values()].flat();
     const nodes = { peers: peers.usable, hosting: tunnel.hosting.values, serving: tunnel.serving.values };
     const hasVxlan =
-      peers.usable.size > 0 && active.some(({ network }) => !isEncryptedNetwork(network.driverOpts));
+      [...peers.usable.values()].some((peer) => !isEncryptedLink(input.cluster, peer)) && active.some(({ network }) => !isEncryptedNetwork(network.driverOpts));
     return {
       kernel,
       flows,

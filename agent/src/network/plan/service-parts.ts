@@ -5,7 +5,7 @@ import { targetKeyOf, type WireEndpoint, type WirePeer, type WireService } from 
 import { flowTargetOf } from '../conntrack/stale-flows.ts';
 import { meshChain, portsByAddress, vipChain } from '../nft/balancing.ts';
 import { NO_TASKS_CHAIN, hex } from '../nft/nft-base.ts';
-import type { ActiveOverlay } from '../state/active-overlays.ts';
+import { deviceToward, type ActiveOverlay } from '../state/active-overlays.ts';
 import { targetPortOf } from '../state/endpoint-targets.ts';
 import { nodeLinkLocal, nodeMac } from '../state/naming.ts';
 import { isPreempted } from '../state/preempted-ports.ts';
@@ -93,7 +93,7 @@ function planRoute(
   { input, ingress }: PlanContext,
 ): void {
   const { address, peer, overlay } = to;
-  const { device } = overlay;
+  const device = deviceToward(overlay, input.cluster, peer);
   const route = { kind: 'route', table: input.naming.routeTable, type: 'unicast', device } as const;
   if (overlay.family === 6) {
     // IPv6 uses the forwarding entry of IPv4. The neighbour entry is permanent, so no neighbour discovery takes place.

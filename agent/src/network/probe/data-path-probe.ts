@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { defined, errorMessage, poll, type Timers } from '@skep/kernel';
-import { sessionSupports } from '@skep/model';
+import { isEncryptedNetwork, sessionSupports } from '@skep/model';
 import { type AgentMessage, type DataPathResult } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { usablePeers } from '../state/active-overlays.ts';
-import { DEFAULT_NAMING, nodeMac, vxlanName } from '../state/naming.ts';
+import { isEncryptedLink, usablePeers } from '../state/active-overlays.ts';
+import { DEFAULT_NAMING, nodeMac, tunnelVxlanName, vxlanName } from '../state/naming.ts';
 import type { ClusterTopology } from '../state/state.ts';
 import { PeerPings } from './peer-pings.ts';
 import { HEARD, SMALL_BYTES, encodeProbe } from './probe-frame.ts';
@@ -19,6 +19,8 @@ const REPEAT_ROUNDS = 2;
 
 interface ProbePorts {
   readonly link: ProbeLink;
+  /** For the peers with an encrypted link, if the ingress network is plain. */
+  readonly tunnelLink?: ProbeLink;
   readonly timers: Timers;
   /** A number in [0, 1). */
   readonly random: () => number;
@@ -31,6 +33,8 @@ export class DataPathProbe {
   readonly #ports: ProbePorts;
   #cluster: Pick<ClusterTopology, 'self' | 'peers'> | undefined;
   #target: { readonly device: string; readonly addr: string; readonly rounds: ProbeRounds } | undefined;
+  /** The second device of the ingress network, and the addresses of the peers behind it. */
+  #tunnel: { readonly device: string; readonly peers: ReadonlySet<string>; mtu?: number | undefined } | undefined;
   #send: ((report: AgentMessage) => void) | undefined;
   #reported: { readonly result: DataPathResult | undefined; ageTicks: number } | undefined;
   #stop: (() => void) | undefined;
@@ -58,6 +62,11 @@ export class DataPathProbe {
       this.#target = { device, addr, rounds: new ProbeRounds(nodeId, offset) };
     }
     this.#cluster = { self: cluster.self, peers: usablePeers(cluster) };
+    const tunnelled = this.#cluster.peers.filter((peer) => isEncryptedLink(cluster, peer));
+    this.#tunnel =
+      ingress === undefined || isEncryptedNetwork(ingress.driverOpts) || tunnelled.length === 0
+        ? undefined
+        : { device: tunnelVxlanName(DEFAULT_NAMING, ingress.vni), peers: new Set(tunnelled.map((peer) => peer.addr)) };
     this.#target?.rounds.setPeers(this.#cluster.peers.filter(({ isReady }) => isReady));
     if (this.#stop === undefined) {
       this.#stop = poll(this.#ports.timers, PROBE_TICK_MS, () => this.#guard(() => this.#tick()));
@@ -71,6 +80,7 @@ export class DataPathProbe {
     this.#stop = () => undefined;
     this.pings.stop();
     this.#ports.link.close();
+    this.#ports.tunnelLink?.close();
   }
 
   /** A session with a manager of this session level has opened. */
@@ -87,12 +97,20 @@ export class DataPathProbe {
 
   /** Reads the queued frames. Returns the MTU of the device, or undefined if there is none. */
   #receive(): number | undefined {
-    const { link } = this.#ports;
+    const { link, tunnelLink } = this.#ports;
     const mtu = this.#target && link.attach(this.#target.device);
     const frames = mtu === undefined ? [] : link.receive();
+    if (this.#tunnel !== undefined && tunnelLink !== undefined) {
+      this.#tunnel.mtu = tunnelLink.attach(this.#tunnel.device);
+      frames.push(...tunnelLink.receive());
+    }
     frames.filter(({ kind }) => kind === undefined).forEach((probe) => this.#target?.rounds.receive(probe));
     this.pings.receive(frames);
     return mtu;
+  }
+
+  #linkTo(addr: string): ProbeLink | undefined {
+    return this.#tunnel?.peers.has(addr) === true ? this.#ports.tunnelLink : this.#ports.link;
   }
 
   #sendPing(peerId: string, kind: 'ping' | 'pong'): void {
@@ -100,7 +118,7 @@ export class DataPathProbe {
     if (this.#cluster !== undefined && peer !== undefined) {
       const { nodeId, dataPathAddr } = this.#cluster.self;
       const frame = { kind, nodeId, bytes: SMALL_BYTES, mtu: 0, heard: HEARD.nothing };
-      this.#ports.link.send(encodeProbe(frame, { from: nodeMac(dataPathAddr), to: nodeMac(peer.addr) }));
+      this.#linkTo(peer.addr)?.send(encodeProbe(frame, { from: nodeMac(dataPathAddr), to: nodeMac(peer.addr) }));
     }
   }
 
@@ -112,8 +130,10 @@ export class DataPathProbe {
     }
     const { rounds } = this.#target;
     const from = nodeMac(this.#target.addr);
-    for (const { addr, probe } of rounds.tick(mtu)) {
-      this.#ports.link.send(encodeProbe(probe, { from, to: nodeMac(addr) }));
+    const tunnel = this.#tunnel;
+    const tunnelMtuOf = (addr: string): number | undefined => (tunnel?.peers.has(addr) === true ? tunnel.mtu : undefined);
+    for (const { addr, probe } of rounds.tick(mtu, tunnelMtuOf)) {
+      this.#linkTo(addr)?.send(encodeProbe(probe, { from, to: nodeMac(addr) }));
     }
     // After a restart, the leader keeps the previous result until there is a new one.
     const result = rounds.result();

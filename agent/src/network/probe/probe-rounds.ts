@@ -91,15 +91,16 @@ export class ProbeRounds {
     }
   }
 
-  /** Advances the time, and returns the probes to send. `mtu` is that of this node's VXLAN device. */
-  tick(mtu: number): { readonly addr: string; readonly probe: Probe }[] {
+  /** Advances the time, and returns the probes to send. `tunnelMtuOf` has the MTU for a peer behind another device. */
+  tick(deviceMtu: number, tunnelMtuOf?: (addr: string) => number | undefined): { readonly addr: string; readonly probe: Probe }[] {
     this.#ticks += 1;
     const peers = [...this.#peers.values()];
     const start = this.#cursor % Math.max(1, peers.length);
     const due = [...peers.slice(start), ...peers.slice(0, start)].slice(0, PEERS_PER_TICK);
     this.#cursor = start + due.length;
-    const ladder = UNDERLAY_MTUS.map((each) => each - VXLAN_OVERHEAD_BYTES).filter((bytes) => bytes < mtu);
     return due.flatMap((peer) => {
+      const mtu = tunnelMtuOf?.(peer.addr) ?? deviceMtu;
+      const ladder = UNDERLAY_MTUS.map((each) => each - VXLAN_OVERHEAD_BYTES).filter((bytes) => bytes < mtu);
       const heard = this.#heardFrom(peer);
       const sizes = [SMALL_BYTES, mtu, ...(peer.heard === HEARD.smallOnly ? ladder : [])];
       return sizes.map((bytes) => ({ addr: peer.addr, probe: { nodeId: this.#nodeId, bytes, mtu, heard } }));

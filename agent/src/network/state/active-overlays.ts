@@ -1,9 +1,9 @@
 import { containsIp, parseIp, parsePrefix, type IpFamily } from '@skep/kernel';
-import { dualStackOf } from '@skep/model';
+import { dualStackOf, isEncryptedNetwork } from '@skep/model';
 import type { WireEndpoint, WireNetwork, WirePeer } from '@skep/wire';
 
 import { overlayPools } from './ipv6-overlays.ts';
-import { overlayGroup, vxlanName } from './naming.ts';
+import { overlayGroup, tunnelVxlanName, vxlanName } from './naming.ts';
 import type { PlanInput } from './plan-input.ts';
 import type { ClusterTopology } from './state.ts';
 
@@ -12,6 +12,8 @@ export interface ActiveOverlay {
   readonly family: IpFamily;
   readonly network: WireNetwork;
   readonly device: string;
+  /** The device for the peers with an encrypted link. Absent without such peers, and on an encrypted network. */
+  readonly tunnelDevice?: string | undefined;
   readonly group: number;
   /** Only the valid ones. */
   readonly subnets: readonly { readonly subnet: string; readonly gateway: string }[];
@@ -31,6 +33,7 @@ export function activeOverlays(
   for (const { attachments } of containers) {
     attachments.forEach(({ networkId, address }) => address !== undefined && joined.add(networkId));
   }
+  const hasTunnel = hasEncryptedLinks(cluster);
   return (cluster?.networks ?? [])
     .filter(({ id, isIngress }) => isIngress || joined.has(id))
     .sort((a, b) => (a.id < b.id ? -1 : 1))
@@ -42,7 +45,8 @@ export function activeOverlays(
         return address !== undefined && prefixes.some((one) => containsIp(one, address)) ? ipv4 : undefined;
       };
       const [device, group] = [vxlanName(naming, network.vni), overlayGroup(naming, network.vni)];
-      return subnets.length === 0 ? [] : [{ family: 4, network, device, group, subnets, addressOf }];
+      const tunnelDevice = hasTunnel && !isEncryptedNetwork(network.driverOpts) ? tunnelVxlanName(naming, network.vni) : undefined;
+      return subnets.length === 0 ? [] : [{ family: 4, network, device, tunnelDevice, group, subnets, addressOf }];
     });
 }
 
@@ -93,4 +97,20 @@ export function usablePeers({ peers, self }: Pick<ClusterTopology, 'peers' | 'se
         nodeId !== self.nodeId && addr !== self.dataPathAddr && parseIp(addr)?.family === 4,
     )
     .sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1));
+}
+
+type Links = Pick<ClusterTopology, 'self' | 'peers' | 'portSettings'>;
+
+/** Whether the traffic of all networks between this host and a peer goes through WireGuard. */
+export function isEncryptedLink(cluster: Links | undefined, peer: WirePeer): boolean {
+  return (cluster?.portSettings?.hasEncryptedLinks ?? peer.hasEncryptedLinks) === true;
+}
+
+export function hasEncryptedLinks(cluster: Links | undefined): boolean {
+  return cluster?.peers.some((peer) => peer.nodeId !== cluster.self.nodeId && isEncryptedLink(cluster, peer)) === true;
+}
+
+/** Returns the VXLAN device through which a network reaches a peer. The other device has no entry for that peer. */
+export function deviceToward({ device, tunnelDevice }: ActiveOverlay, cluster: Links | undefined, peer: WirePeer): string {
+  return isEncryptedLink(cluster, peer) ? (tunnelDevice ?? device) : device;
 }

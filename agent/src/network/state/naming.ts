@@ -70,6 +70,16 @@ export function vxlanName(naming: Naming, vni: number): string {
   return `${naming.devicePrefix}x${vni.toString(16)}`;
 }
 
+/** Starts the names of the devices of {@link tunnelVxlanName}. */
+export function tunnelVxlanPrefix({ devicePrefix }: Pick<Naming, 'devicePrefix'>): string {
+  return `${devicePrefix}xw`;
+}
+
+/** The second VXLAN device of a plain network. It leads through WireGuard, to the peers with an encrypted link. */
+export function tunnelVxlanName(naming: Naming, vni: number): string {
+  return `${tunnelVxlanPrefix(naming)}${vni.toString(16)}`;
+}
+
 /** The host end of a container's veth pair on an overlay network. */
 export function routedVethName(naming: Naming, endpointId: string): string {
   return `${naming.devicePrefix}v${endpointDigits(endpointId)}`;

@@ -26,11 +26,16 @@ test.each<[string, Partial<Reachability>, RegExp]>([
   );
 });
 
-test('an encrypted cluster requires WireGuard, and a plain one warns about a public address', () => {
-  expect(encryptionProblem(true, PRIVATE, 'no wg')).toEqual({
-    message: 'the cluster encrypts its networks, and this host cannot: no wg',
-  });
-  expect(encryptionProblem(true, PUBLIC, undefined)).toBeUndefined();
-  expect(encryptionProblem(false, PRIVATE, 'no wg')).toBeUndefined();
-  expect(encryptionProblem(false, PUBLIC, undefined)).toMatchObject({ isWarning: true });
+test.each([
+  [{ isEncrypted: true }, PRIVATE, 'no wg', /^the cluster encrypts its networks, and this host cannot: no wg$/],
+  [{ isEncrypted: true }, PUBLIC, undefined, /^none/],
+  [{ isEncrypted: false }, PRIVATE, 'no wg', /^none/],
+  [{ isEncrypted: false }, PUBLIC, undefined, /^none/],
+  [{ isEncrypted: false, encryptionProblems: 'h1 (no wg)' }, PRIVATE, undefined, /^none/],
+  [{ isEncrypted: false }, PUBLIC, 'no wg', /^binding .*this host cannot encrypt: no wg/],
+  [{ isEncrypted: false, encryptionProblems: 'h1 (no wg)' }, PUBLIC, undefined, /^binding .*cannot encrypt: h1/],
+  [{ isEncrypted: false, hasEncryptedLinks: true }, PRIVATE, 'no wg', /^binding .*public nodes.*no wg/],
+])('a join of the cluster %j at %s with the obstacle %s', (cluster, address, obstacle, expected) => {
+  const problem = encryptionProblem(cluster, address, obstacle);
+  expect(`${problem?.isBinding === true ? 'binding ' : ''}${problem?.message ?? 'none'}`).toMatch(expected);
 });

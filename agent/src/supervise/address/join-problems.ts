@@ -16,6 +16,8 @@ export interface JoinProblem {
   readonly message: string;
   /** The node can work, with the limit that the message names. */
   readonly isWarning?: boolean;
+  /** It rejects the join also in a cluster without strict node addresses. */
+  readonly isBinding?: boolean;
 }
 
 export function reachabilityProblem(facts: Reachability): JoinProblem | undefined {
@@ -46,21 +48,31 @@ export function reachabilityProblem(facts: Reachability): JoinProblem | undefine
     : { message: `${failure}, so other nodes cannot get its images and volumes; ${remedy}`, isWarning: true };
 }
 
+export interface ClusterEncryption {
+  /** Whether the ingress network is encrypted. */
+  readonly isEncrypted: boolean;
+  readonly hasEncryptedLinks?: boolean | undefined;
+  /** Names the nodes that cannot encrypt. */
+  readonly encryptionProblems?: string | undefined;
+}
+
 /** `obstacle` is the reason that this host cannot encrypt. */
 export function encryptionProblem(
-  isEncrypted: boolean,
+  { isEncrypted, hasEncryptedLinks = false, encryptionProblems }: ClusterEncryption,
   dataPathAddr: string,
   obstacle: string | undefined,
 ): JoinProblem | undefined {
-  if (isEncrypted) {
-    return obstacle === undefined
-      ? undefined
-      : { message: `the cluster encrypts its networks, and this host cannot: ${obstacle}` };
+  if (obstacle !== undefined && isEncrypted) {
+    return { message: `the cluster encrypts its networks, and this host cannot: ${obstacle}` };
   }
-  return isPublicAddress(dataPathAddr)
-    ? {
-        message: `overlay traffic to the public address ${dataPathAddr} is not encrypted; use a private --data-path-addr, or encrypt the cluster's networks`,
-        isWarning: true,
-      }
+  if (isPublicAddress(dataPathAddr) && !isEncrypted && (obstacle ?? encryptionProblems) !== undefined) {
+    const cause = obstacle === undefined ? `these nodes cannot encrypt: ${encryptionProblems ?? ''}` : `this host cannot encrypt: ${obstacle}`;
+    return {
+      message: `traffic to the public address ${dataPathAddr} must be encrypted, but ${cause}. Alternatively, use a private --data-path-addr`,
+      isBinding: true,
+    };
+  }
+  return obstacle !== undefined && hasEncryptedLinks
+    ? { message: `traffic to the cluster's public nodes is encrypted, and this host cannot encrypt: ${obstacle}`, isBinding: true }
     : undefined;
 }

@@ -80,17 +80,17 @@ export async function planJoin(request: SwarmJoinOptions, parts: MembershipOptio
   const problems = [
     ...managerProblems,
     facts && reachabilityProblem({ ...facts, advertiseAddr }),
-    encryptionProblem(cluster.isEncrypted, dataPathAddr, await parts.networks.encryption.checkObstacle()),
+    encryptionProblem(cluster, dataPathAddr, await parts.networks.encryption.checkObstacle()),
   ];
-  const warnings = warningsOf(problems, cluster.isStrict && request.skipChecks !== true);
+  const warnings = warningsOf(problems, cluster.isStrict, request.skipChecks === true);
   warnings.forEach((warning) => parts.log.warn({ warning }, 'joining despite a failed check'));
   return planOf(addresses, warnings);
 }
 
-function warningsOf(found: readonly (JoinProblem | undefined)[], isStrict: boolean): string[] {
+function warningsOf(found: readonly (JoinProblem | undefined)[], isStrict: boolean, isSkipped: boolean): string[] {
   const problems = found.filter((problem) => problem !== undefined);
-  const error = problems.find(({ isWarning }) => isWarning !== true);
-  if (isStrict && error !== undefined) {
+  const error = problems.find(({ isWarning, isBinding }) => isWarning !== true && (isStrict || isBinding === true));
+  if (!isSkipped && error !== undefined) {
     throw new SwarmError(
       'failed_precondition',
       `cannot join: ${error.message}. To join anyway, use "swarm join --skip-checks"`,

@@ -11,8 +11,9 @@ import { clusterHint } from './cluster-hint.ts';
 export function checkEncryption({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
   const isDefault = tx.cluster()?.encryptNetworks === true;
   const plain = plainNetworkNames(tx.list('network'));
-  const isUsed = isDefault || plain.length < tx.count('network');
-  const nodes = isUsed ? tx.list('node').filter(({ status }) => status.state === 'ready') : [];
+  const all = tx.list('node');
+  const isUsed = isDefault || plain.length < tx.count('network') || all.some((node) => node.hasEncryptedLinks);
+  const nodes = isUsed ? all.filter(({ status }) => status.state === 'ready') : [];
   const findings = nodes.flatMap((node): Finding[] => {
     const cause = encryptionProblemOf(node);
     const reason = { code: 'encryption.unavailable', params: { node: nodeName(node), cause } };

@@ -20,7 +20,7 @@ export function checkExposure({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
   const settings = {
     cluster,
     hasPlainNetwork: plain.length > 0,
-    hasEncryptedNetwork: plain.length < tx.count('network'),
+    hasEncryptedNetwork: plain.length < tx.count('network') || nodes.some((node) => node.hasEncryptedLinks),
     dockerPort: dockerPortOf(cluster),
   };
   const ports = nodes.flatMap((node) => openPorts(node, settings).map((reason) => ({ node, ...reason })));
@@ -30,10 +30,10 @@ export function checkExposure({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
       nodes: formatNodeNames(group.map(({ node }) => node)),
     }),
   );
-  const peers = nodes.filter((node) => isPublicAddress(dataPathAddressOf(node)));
+  const peers = nodes.filter((node) => node.hasEncryptedLinks !== true && isPublicAddress(dataPathAddressOf(node)));
   if (tx.count('node') > 1 && peers.length > 0 && plain.length > 0) {
     const params = { nodes: formatNodeNames(peers), networks: formatNames(plain) };
-    findings.push(clusterHint('exposed.plainText', params));
+    findings.push({ ...clusterHint('exposed.plainText', params), severity: 'warning' });
   }
   return { checked: nodes.length, findings: [...findings, ...publishedPorts(tx, nodes)] };
 }

@@ -16,6 +16,7 @@ import { chooseSubnets } from '../allocator/ipam.ts';
 import { chooseVni } from '../allocator/vni.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertPrintableName, assertVersion, invalidField, type ControlEnv } from './env.ts';
+import { encryptPublicLinks } from './network-links.ts';
 import { portSettings, type PortFields } from './reserved-ports.ts';
 
 /**
@@ -102,6 +103,9 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   const { maskSensitiveValues } = input;
   if (maskSensitiveValues === true && cluster.maskSensitiveValues !== true) {
     assertManagersSupport(tx, 'masking', 'masked values');
+  }
+  if (input.encryptNetworks === true) {
+    encryptPublicLinks(tx);
   }
   const changed = {
     ...cluster,

@@ -110,7 +110,7 @@ export function registerSettings(program: Command): void {
         );
       }
       if (options.encryptNetworks !== undefined) {
-        print('The default applies to new networks. Existing networks, including ingress, do not change.');
+        print('The default applies to new networks. On existing ones, it encrypts only the traffic of nodes with a public address.');
       }
       if (options.defaultAddrPool !== undefined) {
         print(

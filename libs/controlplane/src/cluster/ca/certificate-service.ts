@@ -7,6 +7,7 @@ import {
   type NodeRole,
 } from '@skep/model';
 import { assertOutsideOverlays } from '@skep/orchestrator';
+import { encryptionProblemsOf } from '@skep/orchestrator/control/network-links';
 import { trustedRootsOf } from '@skep/orchestrator/control/ca-rotation';
 import { assertCanBecomeManager } from '@skep/orchestrator/control/new-manager';
 import type { ReadTx } from '@skep/store';
@@ -93,6 +94,8 @@ export class CertificateService {
         managerAddrs: this.#ports.managers().map(({ addr }) => addr),
         isEncrypted,
         isStrict,
+        hasEncryptedLinks: this.#ports.view((tx) => tx.list('node').some((node) => node.hasEncryptedLinks)),
+        encryptionProblems: this.#ports.view(encryptionProblemsOf),
       }),
       reachable: check && (await reachableAddresses(check)),
     });

@@ -24,7 +24,7 @@ interface Ports extends ReadsState {
 /** Sends state changes to the affected nodes as assignments. */
 export class AssignmentPublisher {
   readonly #ports: Ports;
-  readonly #indexes = { members: new NetworkIndex(), services: new NetworkIndex() };
+  readonly #indexes = { members: new NetworkIndex(), services: new NetworkIndex(), encryptedNodeIds: new Set<string>() };
   readonly #subscribers = new SubscriberIndex<AgentSession>();
   readonly #shared = new ChangeCache();
   readonly #feeds = new AssignmentFeeds();
@@ -42,12 +42,14 @@ export class AssignmentPublisher {
 
   /** Starts to rebuild the indexes, after an election or a snapshot restore. The next flushes complete them. */
   rebuild(): void {
-    const { members, services } = this.#indexes;
+    const { members, services, encryptedNodeIds } = this.#indexes;
     members.clear();
     services.clear();
+    encryptedNodeIds.clear();
     this.#feeds.clear();
     this.#ports.view((tx) => {
       tx.list('service').forEach((service) => services.set(service.id, reachOf(service)));
+      tx.list('node').forEach(({ id, hasEncryptedLinks }) => hasEncryptedLinks && encryptedNodeIds.add(id));
       this.#unindexedIds = [...tx.list('task'), ...tx.list('attachment')].map(({ id }) => id);
       this.#indexMembers(tx);
     });

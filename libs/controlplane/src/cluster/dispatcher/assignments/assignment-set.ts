@@ -20,7 +20,7 @@ import { portSettingsOf } from './port-settings.ts';
 import { desiredNodeProxy, runsProxy } from './proxy-assignments.ts';
 import { desiredTask } from './task-assignments.ts';
 import { EVERYWHERE, endpointId, networkIdsOf, splitEndpointId, toWireNetwork } from './wire-objects.ts';
-import { desiredWireGuardPeer, hasEncryptedNetwork } from './wireguard-assignments.ts';
+import { desiredWireGuardPeer, needsAllKeys } from './wireguard-assignments.ts';
 
 /** The order of puts: dependencies come before tasks. Removals use the reverse order. */
 const PUT_ORDER = [
@@ -86,7 +86,7 @@ export class AssignmentSet {
     this.#addScopeKeys(view, this.#scope, keys);
     keys.add('proxy', PROXY_ASSIGNMENT_ID);
     this.#needsPeerKeys = false;
-    keys.add('wireguardPeer', this.nodeId);
+    [this.nodeId, ...view.encryptedNodeIds].forEach((id) => keys.add('wireguardPeer', id));
     this.#updatePeerKeys(view, keys);
     return this.#changes(view, keys);
   }
@@ -123,6 +123,10 @@ export class AssignmentSet {
         );
       case 'node':
         keys.add('wireguardPeer', object.id);
+        if (object.id === this.nodeId) {
+          keys.add('portSettings', PORT_SETTINGS_ID);
+          this.#updatePeerKeys(view, keys);
+        }
         keys.add('proxy', PROXY_ASSIGNMENT_ID);
         return false;
       case 'service':
@@ -150,9 +154,9 @@ export class AssignmentSet {
     }
   }
 
-  /** Adds the public keys of all nodes if this node joins its first encrypted network or leaves its last. */
+  /** Adds the public keys of all nodes if this node starts or ceases to need them. */
   #updatePeerKeys(view: AssignmentView, keys: Keys): void {
-    if (hasEncryptedNetwork(view, this.#scope.networkIds) !== this.#needsPeerKeys) {
+    if (needsAllKeys(view, this.nodeId, this.#scope.networkIds) !== this.#needsPeerKeys) {
       this.#needsPeerKeys = !this.#needsPeerKeys;
       const ids = this.#needsPeerKeys ? view.tx.list('node').map(({ id }) => id) : [];
       [...ids, ...this.#sent('wireguardPeer').keys()].forEach((id) => keys.add('wireguardPeer', id));
@@ -303,7 +307,10 @@ export class AssignmentSet {
         ? withFingerprint({ op: 'put', kind, id, value: logSettingsOf(view.tx.cluster()) })
         : undefined;
     }
-    const value = portSettingsOf(view.tx.cluster(), this.#sessionLevel);
+    const settings = portSettingsOf(view.tx.cluster(), this.#sessionLevel);
+    const value = view.encryptedNodeIds.has(this.nodeId)
+      ? ({ publishIpv6: false, ...settings, hasEncryptedLinks: true } as const)
+      : settings;
     return value && withFingerprint({ op: 'put', kind, id, value });
   }
 

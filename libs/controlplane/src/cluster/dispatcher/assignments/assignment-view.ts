@@ -9,6 +9,8 @@ export interface AssignmentView {
   readonly idsOnNetwork: (networkId: string) => Iterable<string>;
   /** IDs of the services that are reachable on a network, or on every node for `EVERYWHERE`. See `reachOf`. */
   readonly servicesOn: (networkId: string) => Iterable<string>;
+  /** IDs of the nodes with `hasEncryptedLinks`. */
+  readonly encryptedNodeIds: ReadonlySet<string>;
   /** Changes already computed for other nodes. */
   readonly shared: ChangeCache;
 }

@@ -60,25 +60,27 @@ export interface NetworkIndexes {
   readonly members: NetworkIndex;
   /** See `reachOf`. */
   readonly services: NetworkIndex;
+  readonly encryptedNodeIds: Set<string>;
 }
 
 /** Returns an {@link AssignmentView} of the store. It is valid as long as `tx` is. */
 export function assignmentView(
   tx: ReadTx,
-  { members, services }: NetworkIndexes,
+  { members, services, encryptedNodeIds }: NetworkIndexes,
   shared: ChangeCache,
 ): AssignmentView {
   return {
     tx,
     idsOnNetwork: (networkId) => members.idsOn(networkId),
     servicesOn: (networkId) => services.idsOn(networkId),
+    encryptedNodeIds,
     shared,
   };
 }
 
 /** Updates the indexes. Returns the changed object, or undefined if no assignment depends on its kind. */
 export function indexEvent(
-  { members, services }: NetworkIndexes,
+  { members, services, encryptedNodeIds }: NetworkIndexes,
   { kind, id, new: object }: StoreEvent,
 ): ChangedObject | undefined {
   switch (kind) {
@@ -91,6 +93,8 @@ export function indexEvent(
       services.set(id, object === undefined ? [] : reachOf(object));
       return { kind, id };
     case 'node':
+      encryptedNodeIds[object?.hasEncryptedLinks === true ? 'add' : 'delete'](id);
+      return { kind, id };
     case 'network':
     case 'secret':
     case 'config':

@@ -92,6 +92,7 @@ export function toWirePeer(node: Node): WirePeer | undefined {
     addr,
     ...(otherAddrs.length === 0 ? {} : { otherAddrs }),
     isReady: receivesTraffic(node),
+    ...(node.hasEncryptedLinks && { hasEncryptedLinks: true }),
   };
 }
 

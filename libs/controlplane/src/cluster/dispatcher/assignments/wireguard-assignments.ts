@@ -22,13 +22,15 @@ export function keyRotationOf(cluster: Cluster | undefined): NonNullable<WireGua
   };
 }
 
-export function hasEncryptedNetwork(view: AssignmentView, networkIds: ReadonlySet<string>): boolean {
-  return [...networkIds].some((id) => isEncryptedNetwork(view.tx.get('network', id)?.spec.driverOpts));
+/** Whether a node on these networks may have a tunnel to any other node. */
+export function needsAllKeys(view: AssignmentView, nodeId: string, networkIds: ReadonlySet<string>): boolean {
+  return view.encryptedNodeIds.has(nodeId) || [...networkIds].some((id) => isEncryptedNetwork(view.tx.get('network', id)?.spec.driverOpts));
 }
 
 /**
  * Returns the public key of the node `id` for a receiving node. Each node gets its own entry, which confirms its key
- * and has the rotation settings. Only the nodes on an encrypted network get the entries of the others.
+ * and has the rotation settings. Every node gets the entries of the nodes with encrypted links. For the others, see
+ * {@link needsAllKeys}.
  */
 export function desiredWireGuardPeer(
   view: AssignmentView,
@@ -36,7 +38,7 @@ export function desiredWireGuardPeer(
   receiver: { readonly nodeId: string; readonly needsPeerKeys: boolean },
 ): DesiredObject | undefined {
   const isSelf = id === receiver.nodeId;
-  const node = isSelf || receiver.needsPeerKeys ? view.tx.get('node', id) : undefined;
+  const node = isSelf || receiver.needsPeerKeys || view.encryptedNodeIds.has(id) ? view.tx.get('node', id) : undefined;
   const identity = wireGuardIdentityOf(node);
   if (identity === undefined) {
     return undefined;

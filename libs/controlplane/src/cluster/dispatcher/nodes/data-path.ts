@@ -54,15 +54,20 @@ function conditionsOf(tx: ReadTx, node: Node, { silent, limited }: DataPathResul
   const blocked = readyPeers(isOnIngress(node) ? silent : []).filter(
     (peer) => peer.status.isDataPathProbed === true && isOnIngress(peer),
   );
+  const isTunnelled = (peerId: string): boolean =>
+    isEncrypted || (node.hasEncryptedLinks ?? tx.get('node', peerId)?.hasEncryptedLinks) === true;
   if (blocked.length > 0) {
-    const port = String((isEncrypted ? wireGuardIdentityOf(node)?.port : tx.cluster()?.dataPathPort) ?? 4789);
+    const ports = blocked.map(({ id }) =>
+      isTunnelled(id) ? (wireGuardIdentityOf(node)?.port ?? 7947) : (tx.cluster()?.dataPathPort ?? 4789),
+    );
+    const port = [...new Set(ports)].join(', ');
     conditions.push({ kind: 'dataPathBlocked', params: { ...describe(blocked), port } });
   }
   const narrow = readyPeers(limited.map(({ nodeId }) => nodeId));
   if (narrow.length > 0) {
-    const overhead = isEncrypted ? WIREGUARD_OVERHEAD_BYTES : 0;
-    const lost = String(overhead + Math.min(...limited.map(({ lostBytes }) => lostBytes)));
-    const passed = String(overhead + Math.min(...limited.map(({ passedBytes }) => passedBytes)));
+    const smallest = (field: 'lostBytes' | 'passedBytes'): string =>
+      String(Math.min(...limited.map((peer) => peer[field] + (isTunnelled(peer.nodeId) ? WIREGUARD_OVERHEAD_BYTES : 0))));
+    const [lost, passed] = [smallest('lostBytes'), smallest('passedBytes')];
     conditions.push({ kind: 'dataPathMtu', params: { ...describe(narrow), lost, passed } });
   }
   return conditions;

@@ -1,7 +1,8 @@
-import { SwarmError, defined, parseIp } from '@skep/kernel';
+import { SwarmError, defined, hostOf, parseIp } from '@skep/kernel';
 import { supports, type Node } from '@skep/model';
 import { interfaceAddressesOf } from '@skep/model/node-addresses';
 import { canStoreNatAddresses } from '@skep/orchestrator';
+import { encryptedLinksOf } from '@skep/orchestrator/control/network-links';
 import type { WriteTx } from '@skep/store';
 import { type AgentMessage } from '@skep/wire';
 
@@ -38,6 +39,7 @@ export function registerNode(
       conditions: retainedConditions(node, hello),
     }),
     dataPathAddr: hello.dataPathAddr === addr ? undefined : hello.dataPathAddr,
+    hasEncryptedLinks: encryptedLinksOf(tx, node, hello.dataPathAddr ?? hostOf(addr)),
     natAddr:
       remoteAddress !== node.natAddr && isTranslated(hello, remoteAddress) && canStoreNatAddresses(tx)
         ? remoteAddress

@@ -20,7 +20,7 @@ const STATES: TaskState[] = ['pending', 'assigned', 'running', 'shutdown', 'fail
 /** Writes sample objects to the store. No control loop runs, so they stay as written. */
 export class SampleState extends MemoryState {
   changed: { readonly object: ChangedObject; readonly event: StoreEvent }[] = [];
-  readonly #indexes = { members: new NetworkIndex(), services: new NetworkIndex() };
+  readonly #indexes = { members: new NetworkIndex(), services: new NetworkIndex(), encryptedNodeIds: new Set<string>() };
 
   constructor() {
     super();
@@ -161,6 +161,7 @@ const SAMPLES = {
     };
     return {
       ...(step.value >= 32 ? { description } : {}),
+      ...(step.value % 11 === 10 && step.value !== 32 && { hasEncryptedLinks: true }),
       id,
       spec: {
         role: 'worker',
