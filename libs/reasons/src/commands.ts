@@ -63,6 +63,8 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'subnet.overlap': ['swarm update --default-addr-pool CIDR'],
   'subnet.nearby': ['swarm update --default-addr-pool CIDR'],
   'subnet.poolsFull': ['swarm update --default-addr-pool CIDR'],
+  'safeDefault.internalNetworks': ['swarm service update --force {self}'],
+  'safeDefault.dns': ['swarm service update --force {self}'],
   'safeDefault.metadata': ['swarm service update --force {self}'],
   'subnet.draining': ['swarm service update --force SERVICE'],
   'subnet.commonPool': ['swarm update --default-addr-pool {pools}'],

@@ -1,6 +1,8 @@
 import type { Service } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { hasNoDestinations, hasOnlyInternalNetworks } from './network-egress.ts';
+
 type Affects = (service: Service, tx: ReadTx) => boolean;
 
 /**
@@ -9,7 +11,9 @@ type Affects = (service: Service, tx: ReadTx) => boolean;
  * has their texts.
  */
 const DEFERRED_DEFAULTS = {
-  metadata: () => true,
+  metadata: ({ spec }) => spec.task.networks?.some(({ target }) => target === 'host') !== true,
+  internalNetworks: hasOnlyInternalNetworks,
+  dns: hasNoDestinations,
 } as const satisfies Readonly<Record<string, Affects>>;
 
 export type DeferredDefault = keyof typeof DEFERRED_DEFAULTS;
