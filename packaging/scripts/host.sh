@@ -154,6 +154,7 @@ remove_networks() {
   nft delete table ip skep 2>/dev/null || true
   nft delete table ip6 skep 2>/dev/null || true
   nft delete table ip skep_timeouts 2>/dev/null || true
+  nft delete table ip6 skep_ports 2>/dev/null || true
   nft delete table inet skep_policy 2>/dev/null || true
   nft delete table bridge skep_policy 2>/dev/null || true
   # Remove the rules that admit container traffic in other firewalls' tables.

@@ -6,7 +6,7 @@ export type HostPort =
   | { readonly protocol: 'vrrp'; readonly number?: undefined };
 
 /** nft prints the number of a protocol that is missing from `/etc/protocols`. */
-const PROTOCOL_NUMBERS = { tcp: 6, udp: 17, vrrp: 112 } as const;
+const PROTOCOL_NUMBERS = { tcp: 6, udp: 17, sctp: 132, vrrp: 112 } as const;
 
 /**
  * Whether an input chain drops new connections from other hosts to a port. If in doubt, returns false: an administrator
@@ -33,7 +33,7 @@ function mayAccept(table: ForeignTable, chain: ForeignChain, port: HostPort): bo
 }
 
 /** Returns the target chains of a rule's verdict maps. */
-function mappedTargets({ matches }: ForeignRule): string[] {
+export function mappedTargets({ matches }: ForeignRule): string[] {
   const maps = matches.flatMap((match) =>
     match['vmap'] === undefined ? [] : [JSON.stringify(match['vmap'])],
   );
@@ -103,12 +103,15 @@ function evaluatePayload(
   return field === 'dport' && port.number !== undefined && includes(right, port.number) ? 'port' : 'no';
 }
 
-function includesProtocol(right: unknown, { protocol }: HostPort): boolean {
+export function includesProtocol(
+  right: unknown,
+  { protocol }: { readonly protocol: keyof typeof PROTOCOL_NUMBERS },
+): boolean {
   return includes(right, protocol) || includes(right, PROTOCOL_NUMBERS[protocol]);
 }
 
 /** Whether the right side of a comparison can contain a value: a literal, a set, a range, or any named set. */
-function includes(right: unknown, value: string | number): boolean {
+export function includes(right: unknown, value: string | number): boolean {
   if (right === value || (typeof right === 'string' && right.startsWith('@'))) {
     return true;
   }
@@ -121,6 +124,6 @@ function includes(right: unknown, value: string | number): boolean {
   return members.some((member) => includes(member, value));
 }
 
-function fieldOf(value: unknown, field: string): unknown {
+export function fieldOf(value: unknown, field: string): unknown {
   return typeof value === 'object' && value !== null ? (value as Record<string, unknown>)[field] : undefined;
 }

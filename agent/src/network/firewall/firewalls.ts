@@ -4,13 +4,16 @@ import type { Logger } from 'pino';
 import { applyNft } from '../kernel/apply.ts';
 import type { NftEvent } from '../kernel/notifications.ts';
 import { observeNftJson } from '../kernel/observe.ts';
+import { tableNames } from '../nft/parse-nft.ts';
 import { ourTables } from '../nft/render-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 import type { Naming } from '../state/naming.ts';
 import { isPortClosed } from './closed-ports.ts';
 import { filterChains, hasRulesForDevices, parseForeignTable, tablesWith } from './foreign-table.ts';
 import type { BaseChain, ForeignTable } from './foreign-table.ts';
+import { Ipv6Closures } from './ipv6-closures.ts';
 import { renderOpenings } from './openings.ts';
+import type { HostFirewalls } from './port-restrictions.ts';
 
 /** The error of nft for a table with the owner flag, such as that of firewalld 2. */
 const NOT_OWNER = 'Operation not permitted';
@@ -33,7 +36,10 @@ export class Firewalls {
   readonly #wireguardPort: number;
   readonly #chainName: string;
   readonly #ourTables: ReadonlySet<string>;
+  readonly #closures: Ipv6Closures;
   /** As of the last observation. */
+  #uplinks: readonly string[] = [];
+  #firewalls: HostFirewalls | undefined;
   #bases: readonly BaseChain[] = [];
   #tables: readonly string[] = [];
   /** The chains, as `table chain`, whose changes trigger a resync. */
@@ -41,22 +47,26 @@ export class Firewalls {
   /** The requirements last applied. Undefined if the tables may have changed since. */
   #appliedKey: string | undefined;
   #problems: readonly string[] = [];
+  #hasDualPorts = false;
 
   constructor(naming: Naming, logger: Logger, wireguardPort: number) {
     this.#wireguardPort = wireguardPort;
     this.#naming = naming;
     this.#logger = logger;
+    this.#closures = new Ipv6Closures(ourTables(naming.nftTable).closedPorts);
     this.#chainName = `${naming.nftTable}-forward`;
     this.#ourTables = new Set(Object.values(ourTables(naming.nftTable)));
   }
 
   /** Messages about what an administrator must fix. */
   get problems(): readonly string[] {
-    return this.#problems;
+    return [...this.#problems, ...this.#closures.problems];
   }
 
-  /** Records the observed chains, as `nft -j list chains` prints them. */
-  setChains(chains: string): void {
+  /** Records the observed chains, as `nft -j list chains` prints them, and the devices of the default routes. */
+  setChains(chains: string, uplinks: readonly string[] = []): void {
+    this.#uplinks = uplinks;
+    this.#closures.setPresent(tableNames(chains).has(ourTables(this.#naming.nftTable).closedPorts));
     this.#bases = filterChains(chains).filter(({ table }) => !this.#ourTables.has(table));
     this.#tables = [
       ...new Set([...this.#bases.map(({ table }) => table), ...tablesWith(chains, this.#chainName)]),
@@ -64,20 +74,33 @@ export class Firewalls {
     this.#appliedKey = undefined;
   }
 
-  /** Whether the notifications show a change that may block container traffic. */
+  /** Whether the notifications show a change that may block container traffic, or restrict a published port. */
   isAffectedBy(notices: readonly NftEvent[]): boolean {
     return notices.some(
       ({ table, what, chain = '', isBase = false, isRemoval }) =>
         !this.#ourTables.has(table) &&
         (what === 'table'
           ? isRemoval && this.#tables.includes(table)
-          : isBase || this.#watched.has(`${table} ${chain}`)),
+          : isBase ||
+            this.#watched.has(`${table} ${chain}`) ||
+            (this.#hasDualPorts && this.#tables.includes(table))),
     );
   }
 
-  /** Adds the missing rules. Never rejects: a firewall that cannot be changed is reported in {@link problems}. */
   async apply(plan: NetworkPlan): Promise<void> {
-    const requirements = this.#requirementsOf(plan);
+    // Without such ports, most changes of the rules were not followed.
+    if (plan.dualPorts.length > 0 && !this.#hasDualPorts) {
+      this.#appliedKey = undefined;
+    }
+    this.#hasDualPorts = plan.dualPorts.length > 0;
+    await this.#open(this.#requirementsOf(plan));
+    if (this.#firewalls !== undefined) {
+      await this.#closures.apply(this.#firewalls, plan.dualPorts);
+    }
+  }
+
+  /** Adds the missing rules. Never rejects: a firewall that cannot be changed is reported in {@link problems}. */
+  async #open(requirements: Requirements): Promise<void> {
     const key = JSON.stringify(requirements);
     if (this.#appliedKey === key) {
       return;
@@ -85,8 +108,10 @@ export class Firewalls {
     this.#appliedKey = key;
     const watched = new Set(this.#bases.map(({ table, name }) => `${table} ${name}`));
     const problems: string[] = [];
+    const tables = new Map<string, ForeignTable>();
     for (const table of this.#tables) {
       const content = parseForeignTable(await observeNftJson(table));
+      tables.set(table, content);
       const isUsed = requirements.hasIpv6 || !table.startsWith('ip6 ');
       const { transaction, chains } = this.#openingsIn(table, content, isUsed ? requirements.devices : []);
       chains.forEach((chain) => watched.add(`${table} ${chain}`));
@@ -96,6 +121,12 @@ export class Firewalls {
       }
       problems.push(...this.#closedPorts(table, content, requirements));
     }
+    this.#firewalls = {
+      tables,
+      ours: this.#chainName,
+      uplinks: this.#uplinks,
+      devices: requirements.devices,
+    };
     this.#watched = watched;
     this.#problems = problems;
   }

@@ -26,7 +26,7 @@ const Listing = z.looseObject({ nftables: z.array(Entry) });
 type Statement = z.infer<typeof Statement>;
 type ChainEntry = NonNullable<z.infer<typeof Entry>['chain']>;
 
-export type FilterHook = 'forward' | 'input';
+export type FilterHook = 'prerouting' | 'forward' | 'input';
 
 export interface BaseChain {
   /** `ip filter` */
@@ -57,7 +57,7 @@ export interface ForeignChain {
 
 export type ForeignTable = ReadonlyMap<string, ForeignChain>;
 
-/** Returns the forward and input filter base chains in a listing of all chains. */
+/** Returns the prerouting, forward and input filter base chains in a listing of all chains. */
 export function filterChains(chains: string): BaseChain[] {
   return entriesOf(chains).flatMap(({ chain }) => {
     const hook = chain === undefined ? undefined : filterHookOf(chain);
@@ -109,7 +109,9 @@ function entriesOf(text: string): z.infer<typeof Entry>[] {
 }
 
 function filterHookOf({ type, hook }: ChainEntry): FilterHook | undefined {
-  return type === 'filter' && (hook === 'forward' || hook === 'input') ? hook : undefined;
+  return type === 'filter' && (hook === 'prerouting' || hook === 'forward' || hook === 'input')
+    ? hook
+    : undefined;
 }
 
 /** Statements that neither match packets nor issue a verdict. */

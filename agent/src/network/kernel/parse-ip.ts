@@ -161,6 +161,13 @@ export function parseGateways(routes: string): string[] {
   );
 }
 
+/** Returns the devices of the host's default routes. */
+export function parseUplinks(routes: string): string[] {
+  return parseArray(RouteEntry, routes, 'ip route').flatMap(({ dst, table, dev }) =>
+    dst === 'default' && table === 'main' && dev !== undefined ? [dev] : [],
+  );
+}
+
 /** The largest MTU of a bridge. */
 const MTU_MAX = 65_535;
 

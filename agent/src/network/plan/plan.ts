@@ -6,6 +6,7 @@ import type { UdpPorts } from '../conntrack/udp-ports.ts';
 import type { TunnelPlan } from '../encryption/tunnel-plan.ts';
 import type { KernelObject } from '../kernel/kernel-object.ts';
 import type { NftLedger } from '../nft/nft-ledger.ts';
+import type { DualPort } from '../state/dual-ports.ts';
 import type { Ledger } from '../state/ledger.ts';
 import type { HostFacts } from '../state/plan-input.ts';
 
@@ -27,6 +28,7 @@ export interface NetworkPlan {
   /** By task address. */
   readonly flows: Ledger<FlowTarget>;
   readonly udpPorts: UdpPorts;
+  readonly dualPorts: readonly DualPort[];
   /** Undefined if this host has neither an encrypted network nor an encrypted link. */
   readonly tunnel: TunnelPlan | undefined;
   /** The names of the local networks' devices. */

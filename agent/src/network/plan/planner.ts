@@ -6,6 +6,7 @@ import { planTunnel } from '../encryption/tunnel-plan.ts';
 import { udpReplyGuard } from '../nft/encryption-guard.ts';
 import { planPolicy } from '../nft/plan-policy.ts';
 import { endpointsOn, isEncryptedLink, type ActiveOverlay } from '../state/active-overlays.ts';
+import { dualPortsOf } from '../state/dual-ports.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 import type { DirectoryChanges } from '../state/service-directory.ts';
 import { BackendPools } from './backend-pools.ts';
@@ -137,6 +138,7 @@ export class NetworkPlanner {
       bridgeFilter: tables.bridge.chains.size > 0 ? tables.bridge : undefined,
       isCached: input.cluster?.isCached,
       udpPorts: planUdpPorts(input, active, udpMesh.values),
+      dualPorts: previous?.dualPorts ?? dualPortsOf(input),
       tunnel: planTunnel(input, active, nodes),
       bridges: input.localNetworks.map(({ bridgeName }) => bridgeName),
       vxlanPort: hasVxlan ? input.cluster?.self.dataPathPort : undefined,

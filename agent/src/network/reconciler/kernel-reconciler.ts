@@ -16,6 +16,7 @@ import { NetlinkMonitor } from '../kernel/netlink-monitor.ts';
 import type { NetlinkEvents } from '../kernel/netlink-monitor.ts';
 import { observeKernel } from '../kernel/observe.ts';
 import type { Observation } from '../kernel/observe.ts';
+import { parseUplinks } from '../kernel/parse-ip.ts';
 import { reconcile } from '../kernel/reconcile.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 import type { Naming } from '../state/naming.ts';
@@ -209,7 +210,7 @@ export class KernelReconciler {
     try {
       const observation = await observeKernel(this.#options.naming, plan.kernel.values);
       this.#nft.setPresent(observation.chains);
-      this.#firewalls.setChains(observation.chains);
+      this.#firewalls.setChains(observation.chains, parseUplinks(observation.listings.routes));
       this.#vipTimeouts.setChains(observation.chains);
       this.#options.onObserved(observation);
       const cache = new KernelCache(observation.kernel);
