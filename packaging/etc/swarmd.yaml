@@ -47,6 +47,8 @@ docker-socket: auto
 
 # DNS servers for containers. Default: the host's DNS servers.
 #dns: []
+# Addresses that tasks and builds cannot reach, besides those of well-known cloud metadata services.
+#metadata-address: []
 # Maximum number of task containers that start concurrently.
 #parallel-starts: 6
 # Disk usage in percent at which image garbage collection starts and stops, or "off".

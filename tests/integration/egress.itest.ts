@@ -11,7 +11,12 @@ import { LabFixture } from './lab-fixture.ts';
 /** The metadata service is a mock on the lab's client. The node adds its address to the blocked ones. */
 const MOCK = '10.88.0.201';
 const OUTSIDE = '10.88.0.200';
-const fixture = new LabFixture({ hosts: 1, managers: 1, readsHistory: false, agentFlags: [`--metadata-address=${MOCK}`] });
+const fixture = new LabFixture({
+  hosts: 1,
+  managers: 1,
+  readsHistory: false,
+  agentFlags: [`--metadata-address=${MOCK}`],
+});
 vi.setConfig({ testTimeout: 240_000 });
 const EVENTUALLY = { timeout: 90_000, interval: 500 };
 

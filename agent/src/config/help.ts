@@ -107,7 +107,8 @@ export const OPTION_HELP: Readonly<Record<OptionName, OptionHelp>> = {
   dns: { value: 'IP', description: 'DNS server for containers', fallback: "the host's DNS servers" },
   'metadata-address': {
     value: 'IP|CIDR',
-    description: 'Address that tasks and builds cannot reach, besides those of well-known cloud metadata services',
+    description:
+      'Address that tasks and builds cannot reach, besides those of well-known cloud metadata services',
   },
   label: { value: 'KEY=VALUE', description: 'Engine label of this node' },
   'parallel-starts': {

@@ -71,7 +71,12 @@ export const Flags = z.strictObject({
   'no-proxy': z.string().optional(),
   dns: z.array(z.union([z.ipv4(), z.ipv6()])).default([]),
   'metadata-address': z
-    .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'must be an IP address or a subnet, such as 192.0.2.7 or 192.0.2.0/24'))
+    .array(
+      z.union(
+        [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()],
+        'must be an IP address or a subnet, such as 192.0.2.7 or 192.0.2.0/24',
+      ),
+    )
     .max(100)
     .default([]),
   label: z.array(z.string().regex(/^[^=]+=/, 'must be KEY=VALUE')).default([]),

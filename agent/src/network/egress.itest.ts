@@ -35,7 +35,14 @@ const ids = new Map<string, string>();
 
 function push(egress: Record<string, WireEgress>, allowTo?: { cidr: string }[]): Promise<void> {
   const policies = ['web', 'bare'].map((serviceId) => ({ serviceId, allowTo }));
-  const isolation = { projects: [], olderNodes: [], nodeAddresses: {}, proxyPorts: [], policies, hostPorts: [] };
+  const isolation = {
+    projects: [],
+    olderNodes: [],
+    nodeAddresses: {},
+    proxyPorts: [],
+    policies,
+    hostPorts: [],
+  };
   return host.call('setClusterState', {
     self: { nodeId: 'h1', dataPathAddr: host.address, dataPathPort: 4789 },
     networks: NETWORKS,
@@ -83,7 +90,11 @@ beforeAll(async () => {
 afterAll(() => hosts.close());
 
 test('a task without limits keeps all its access', async () => {
-  expect([await tcp('web', MOCK.ipv4), await tcp('web', MOCK.ipv6), await tcp('bare', MOCK.ipv4)]).toEqual(['open', 'open', 'open']);
+  expect([await tcp('web', MOCK.ipv4), await tcp('web', MOCK.ipv6), await tcp('bare', MOCK.ipv4)]).toEqual([
+    'open',
+    'open',
+    'open',
+  ]);
   expect(await tcp('internal', OUTSIDE.ipv4)).toBe('open');
   expect(await resolves('internal', '127.0.0.11')).toBe(true);
 });
@@ -92,13 +103,23 @@ describe('with limits', () => {
   beforeAll(() => push(ALL_LIMITED));
 
   test('running tasks lose the metadata service on both families, and nothing else', async () => {
-    expect([await tcp('web', MOCK.ipv4), await tcp('web', MOCK.ipv6), await tcp('bare', MOCK.ipv4)]).toEqual(['refused', 'refused', 'refused']);
-    expect([await tcp('web', OUTSIDE.ipv4), await tcp('web', OUTSIDE.ipv6), await tcp('bare', OUTSIDE.ipv4)]).toEqual(['open', 'open', 'open']);
+    expect([await tcp('web', MOCK.ipv4), await tcp('web', MOCK.ipv6), await tcp('bare', MOCK.ipv4)]).toEqual([
+      'refused',
+      'refused',
+      'refused',
+    ]);
+    expect([
+      await tcp('web', OUTSIDE.ipv4),
+      await tcp('web', OUTSIDE.ipv6),
+      await tcp('bare', OUTSIDE.ipv4),
+    ]).toEqual(['open', 'open', 'open']);
     expect([await resolves('web', '127.0.0.11'), await resolves('bare', MOCK.ipv4)]).toEqual([true, true]);
   });
 
   test('a task on a bridge gains nothing from another source address', async () => {
-    const other = host.containers.get(ids.get('bare') ?? '')?.prepared.interfaces[0]?.gateway?.replace(/1$/, '99');
+    const other = host.containers
+      .get(ids.get('bare') ?? '')
+      ?.prepared.interfaces[0]?.gateway?.replace(/1$/, '99');
     await inside('bare', `ip address add ${other}/32 dev eth0`);
     expect(await tcp('bare', OUTSIDE.ipv4, `,bind=${other}`)).toBe('open');
     expect(await tcp('bare', MOCK.ipv4, `,bind=${other}`)).toBe('lost');
@@ -114,7 +135,10 @@ describe('with limits', () => {
   });
 
   test('an internal task on the ingress network only accepts connections', async () => {
-    expect([await tcp('internal', OUTSIDE.ipv4), await resolves('internal', '127.0.0.11')]).toEqual(['refused', false]);
+    expect([await tcp('internal', OUTSIDE.ipv4), await resolves('internal', '127.0.0.11')]).toEqual([
+      'refused',
+      false,
+    ]);
     expect(await host.shell('socat -u TCP:10.0.0.12:80,connect-timeout=10 -')).toMatch(/^internal/);
   });
 
@@ -122,12 +146,19 @@ describe('with limits', () => {
     await push({});
     await host.crash();
     await host.start();
-    expect([await tcp('web', MOCK.ipv4), await tcp('internal', OUTSIDE.ipv4)]).toEqual(['refused', 'refused']);
+    expect([await tcp('web', MOCK.ipv4), await tcp('internal', OUTSIDE.ipv4)]).toEqual([
+      'refused',
+      'refused',
+    ]);
   });
 
   test('allow-metadata opens it for one service', async () => {
     await push({ ...ALL_LIMITED, web: { allowsMetadata: true } });
-    expect([await tcp('web', MOCK.ipv4), await tcp('web', MOCK.ipv6), await tcp('bare', MOCK.ipv4)]).toEqual(['open', 'open', 'refused']);
+    expect([await tcp('web', MOCK.ipv4), await tcp('web', MOCK.ipv6), await tcp('bare', MOCK.ipv4)]).toEqual([
+      'open',
+      'open',
+      'refused',
+    ]);
   });
 
   test('DNS queries leave only if allow-to has a destination', async () => {

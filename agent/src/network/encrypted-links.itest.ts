@@ -44,8 +44,15 @@ async function keyOf(host: TestHost): Promise<WireGuardPeer> {
 
 async function distribute(isEncrypted: boolean, keysOf = hosts.all, receivers = hosts.all): Promise<void> {
   const wireguardPeers = await Promise.all(keysOf.map(keyOf));
-  const linksOf = (name: string) => (isEncrypted && name === 'h3' ? ({ hasEncryptedLinks: true } as const) : {});
-  const peers = hosts.all.map(({ name, address }) => ({ nodeId: name, hostname: name, addr: address, isReady: true, ...linksOf(name) }));
+  const linksOf = (name: string) =>
+    isEncrypted && name === 'h3' ? ({ hasEncryptedLinks: true } as const) : {};
+  const peers = hosts.all.map(({ name, address }) => ({
+    nodeId: name,
+    hostname: name,
+    addr: address,
+    isReady: true,
+    ...linksOf(name),
+  }));
   for (const host of receivers) {
     await host.call('setClusterState', {
       self: { nodeId: host.name, dataPathAddr: host.address, dataPathPort: 4789 },
@@ -59,7 +66,8 @@ async function distribute(isEncrypted: boolean, keysOf = hosts.all, receivers = 
   }
 }
 
-const inside = (host: number, command: string): Promise<string> => hosts.host(host).inside(ids.get(host) ?? '', command);
+const inside = (host: number, command: string): Promise<string> =>
+  hosts.host(host).inside(ids.get(host) ?? '', command);
 const send = (from: number, address: string, text: string): Promise<string> =>
   inside(from, `echo ${text} | socat -t 1 - UDP:${address}:7000,readbytes=2`);
 const untilReached = (from: number, to: number, text: string): Promise<void> =>
@@ -75,7 +83,8 @@ async function expectNoPlainText(marker: string): Promise<void> {
 }
 
 /** Sends a megabyte through an echo server, and returns the number of bytes that come back. */
-const bulk = (address: string): string => `yes confidential | head -c 1000000 | timeout 40 socat -t 30 - TCP:${address} | wc -c`;
+const bulk = (address: string): string =>
+  `yes confidential | head -c 1000000 | timeout 40 socat -t 30 - TCP:${address} | wc -c`;
 
 beforeAll(async () => {
   hosts = await TestHosts.create(3);
@@ -85,7 +94,9 @@ beforeAll(async () => {
   await Promise.all(hosts.all.map((host) => host.start()));
   await distribute(false);
   for (const [index, host] of hosts.all.entries()) {
-    const attachments = ENDPOINTS.filter(({ nodeId }) => nodeId === host.name).map(({ networkId, address }) => ({ network: networkId, ipv4Address: address }));
+    const attachments = ENDPOINTS.filter(({ nodeId }) => nodeId === host.name).map(
+      ({ networkId, address }) => ({ network: networkId, ipv4Address: address }),
+    );
     const { id } = await host.run({ name: host.name, taskId: host.name, attachments });
     ids.set(index + 1, id);
     host.serve(id, process.execPath, [SERVER, '7000', host.name]);
@@ -114,7 +125,9 @@ test('full-size packets pass on both families, and through the mesh without ICMP
   const ipv6 = /fd00:[\da-f:]+/.exec(await inside(3, 'ip -6 address show'))?.[0] ?? '';
   expect(await inside(1, bulk('10.0.1.13:7001'))).toBe('1000000');
   expect(await inside(1, bulk(`[${ipv6}]:7001`))).toBe('1000000');
-  await hosts.client(`nft 'table ip test { chain input { type filter hook input priority 0; ip protocol icmp drop; }; }'`);
+  await hosts.client(
+    `nft 'table ip test { chain input { type filter hook input priority 0; ip protocol icmp drop; }; }'`,
+  );
   expect(await hosts.client(bulk('10.88.0.1:8080'))).toBe('1000000');
   await untilReached(2, 3, 'confidential'.repeat(118));
   await expectNoPlainText('after-bulk');
@@ -132,9 +145,13 @@ test('a restarted swarmd keeps the link encrypted before it has a leader', async
 
 test('without a key nothing is sent, and plain packets are not accepted', async () => {
   await distribute(true, hosts.all.slice(0, 2));
-  expect([await send(1, '10.0.1.13', 'confidential'), await send(3, '10.0.1.11', 'confidential')]).toEqual(['', '']);
+  expect([await send(1, '10.0.1.13', 'confidential'), await send(3, '10.0.1.11', 'confidential')]).toEqual([
+    '',
+    '',
+  ]);
   await expectNoPlainText('no-key');
-  const received = (): Promise<string> => hosts.host(3).shell(`ip -j -s link show skx1001 | grep -o '"rx":{"bytes":[0-9]*'`);
+  const received = (): Promise<string> =>
+    hosts.host(3).shell(`ip -j -s link show skx1001 | grep -o '"rx":{"bytes":[0-9]*'`);
   const before = await received();
   await distribute(false, hosts.all, [hosts.host(1)]);
   await send(1, '10.0.1.13', 'plain-to-h3');

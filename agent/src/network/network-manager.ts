@@ -146,7 +146,8 @@ export class NetworkManager implements NetworkApi {
             ),
             rotation: (this.#rotation = (this.#rotation + 1) % 0x10000),
           }),
-        serversOf: (containerId, name) => this.#containers.serversOf(containerId, () => this.#isDomain?.(name) === true),
+        serversOf: (containerId, name) =>
+          this.#containers.serversOf(containerId, () => this.#isDomain?.(name) === true),
         openSocketFor: (containerId, server) => this.#containers.socketToward(containerId, server),
       },
       this.#logger,

@@ -78,7 +78,11 @@ export class NetworkFollower {
         this.#domains = undefined;
       }
     }
-    if (changes.some((change) => change.op === 'put' && change.kind === 'task' && this.#isNewEgress(change.value))) {
+    if (
+      changes.some(
+        (change) => change.op === 'put' && change.kind === 'task' && this.#isNewEgress(change.value),
+      )
+    ) {
       this.#schedule().isEgress = true;
     }
   }
@@ -89,7 +93,9 @@ export class NetworkFollower {
 
   readonly #isDomain = (name: string): boolean => {
     this.#domains ??= new Set(
-      [...this.#options.assignments().routes.values()].flatMap(({ routes }) => routes.flatMap(({ domains }) => domains.map(({ host }) => host))),
+      [...this.#options.assignments().routes.values()].flatMap(({ routes }) =>
+        routes.flatMap(({ domains }) => domains.map(({ host }) => host)),
+      ),
     );
     return this.#domains.has(name);
   };

@@ -39,7 +39,9 @@ function nodePortRequirements(text: string | undefined): HostRequirement[] {
 function metadataRequirements(text: string = 'false'): HostRequirement[] {
   const path = `labels.${ALLOW_METADATA_LABEL}`;
   const what = "connects to the cloud's metadata service";
-  return text === 'false' ? [] : [{ right: 'host.network', what, path, grants: ['network:metadata'], isNew: true }];
+  return text === 'false'
+    ? []
+    : [{ right: 'host.network', what, path, grants: ['network:metadata'], isNew: true }];
 }
 
 function networkRequirements(target: string, path: string): HostRequirement[] {

@@ -3,13 +3,17 @@ const NEXT = 'Deploy the service again.';
 /** Texts about the restrictions that wait for the next deploy of a service. */
 export const safeDefaultsEn = {
   effects: {
-    'safeDefault.metadata': 'The tasks will no longer reach the metadata service of a cloud, unless skep.network.allow-metadata is true.',
-    'safeDefault.internalNetworks': 'The tasks will no longer connect to anything outside their internal networks.',
+    'safeDefault.metadata':
+      'The tasks will no longer reach the metadata service of a cloud, unless skep.network.allow-metadata is true.',
+    'safeDefault.internalNetworks':
+      'The tasks will no longer connect to anything outside their internal networks.',
     'safeDefault.dns': 'The tasks will no longer resolve outside names, because allow-to is none.',
   },
   problems: {
-    'safeDefault.internalNetworks': '{self} has only internal networks, but can reach the internet until its next deploy.',
-    'safeDefault.dns': 'The DNS queries of {self} leave the cluster despite allow-to: none, until its next deploy.',
+    'safeDefault.internalNetworks':
+      '{self} has only internal networks, but can reach the internet until its next deploy.',
+    'safeDefault.dns':
+      'The DNS queries of {self} leave the cluster despite allow-to: none, until its next deploy.',
     'safeDefault.metadata': '{self} can reach the metadata service of a cloud until its next deploy.',
   },
   next: {

@@ -3,13 +3,17 @@ const NEXT = 'Redéployez le service.';
 /** Texts about the restrictions that wait for the next deploy of a service. */
 export const safeDefaultsFr = {
   effects: {
-    'safeDefault.metadata': 'Les tâches n’auront plus accès au service de métadonnées du cloud, sauf si skep.network.allow-metadata vaut true.',
-    'safeDefault.internalNetworks': 'Les tâches ne pourront plus se connecter hors de leurs réseaux internes.',
+    'safeDefault.metadata':
+      'Les tâches n’auront plus accès au service de métadonnées du cloud, sauf si skep.network.allow-metadata vaut true.',
+    'safeDefault.internalNetworks':
+      'Les tâches ne pourront plus se connecter hors de leurs réseaux internes.',
     'safeDefault.dns': 'Les tâches ne résoudront plus les noms externes, car allow-to vaut none.',
   },
   problems: {
-    'safeDefault.internalNetworks': '{self} n’a que des réseaux internes, mais accède à Internet jusqu’à son prochain déploiement.',
-    'safeDefault.dns': 'Les requêtes DNS de {self} quittent le cluster malgré allow-to: none, jusqu’à son prochain déploiement.',
+    'safeDefault.internalNetworks':
+      '{self} n’a que des réseaux internes, mais accède à Internet jusqu’à son prochain déploiement.',
+    'safeDefault.dns':
+      'Les requêtes DNS de {self} quittent le cluster malgré allow-to: none, jusqu’à son prochain déploiement.',
     'safeDefault.metadata':
       '{self} a accès au service de métadonnées du cloud jusqu’à son prochain déploiement.',
   },

@@ -166,13 +166,22 @@ describe('a node with a public address that joins a cluster with plain networks'
     await swarm('init --advertise-addr 10.0.0.2');
     const rules =
       'table ip seen { chain in { type filter hook prerouting priority -400; udp dport 4789 counter; }; }';
-    const address = /203\.0\.113\.\d+|198\.51\.100\.\d+/.exec(await must(on('h2', ['ip', '-4', 'address'])))?.[0];
-    expect(await join('worker', `--data-path-addr ${address} 10.0.0.2:2377`)).toMatchObject({ exitCode: 0, stderr: '' });
+    const address = /203\.0\.113\.\d+|198\.51\.100\.\d+/.exec(
+      await must(on('h2', ['ip', '-4', 'address'])),
+    )?.[0];
+    expect(await join('worker', `--data-path-addr ${address} 10.0.0.2:2377`)).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    });
     await deploy();
     await Promise.all(['h1', 'h2'].map((host) => must(on(host, ['nft', rules]))));
     await expectHello(fixture.lab.client([...CURL, `http://${PUBLIC}:8080`]));
-    await expectHello(fixture.lab.client([...CURL, '-k', '--connect-to', `::${PUBLIC}:`, 'https://app.test']));
-    await expect.poll(async () => (await swarm('node inspect h1 h2')).match(/"isDataPathProbed": true/g), WAIT).toHaveLength(2);
+    await expectHello(
+      fixture.lab.client([...CURL, '-k', '--connect-to', `::${PUBLIC}:`, 'https://app.test']),
+    );
+    await expect
+      .poll(async () => (await swarm('node inspect h1 h2')).match(/"isDataPathProbed": true/g), WAIT)
+      .toHaveLength(2);
     expect(await swarm('node inspect h1 h2')).not.toMatch(/dataPathBlocked|dataPathMtu/);
     expect((await fixture.swarm('h1', 'doctor')).stdout).not.toContain('plain text');
     for (const host of ['h1', 'h2']) {

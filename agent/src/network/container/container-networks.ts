@@ -31,7 +31,14 @@ import {
 } from './container-plan.ts';
 import type { JoinableNetwork } from './container-plan.ts';
 import { ContainerPorts } from './container-ports.ts';
-import { isBehindMacvlan, isOnOverlay, isSubjectToPolicy, mayResolveOutside, needsEmbeddedDns, needsQueryFilter } from './container-resolvers.ts';
+import {
+  isBehindMacvlan,
+  isOnOverlay,
+  isSubjectToPolicy,
+  mayResolveOutside,
+  needsEmbeddedDns,
+  needsQueryFilter,
+} from './container-resolvers.ts';
 import {
   adoptedAttachments,
   defaultRouteLines,
@@ -433,7 +440,10 @@ export class ContainerNetworks implements NetworkProvider {
 
   #needsEmbeddedDns(request: NetworkRequest, attachments: readonly LocalAttachment[]): boolean {
     const resolvers = { own: request.dns.nameservers, host: this.#options.defaultResolvers().nameservers };
-    return needsQueryFilter(request, this.#options.host) || needsEmbeddedDns(attachments, this.#networks(), resolvers);
+    return (
+      needsQueryFilter(request, this.#options.host) ||
+      needsEmbeddedDns(attachments, this.#networks(), resolvers)
+    );
   }
 
   #prepared(container: LocalContainer, networks: readonly JoinableNetwork[]): PreparedNetwork {

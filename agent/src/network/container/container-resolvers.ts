@@ -114,13 +114,17 @@ export function mayResolveOutside(
 ): boolean {
   return (
     container?.egress === undefined ||
-    (inboundOnlyInterface(container, (id) => cluster?.networks.find((each) => each.id === id)) === undefined &&
+    (inboundOnlyInterface(container, (id) => cluster?.networks.find((each) => each.id === id)) ===
+      undefined &&
       (!hasNoDestinations(container, cluster) || isDomain()))
   );
 }
 
 /** Whether a task cannot reach the host's resolvers itself, and so resolves the cluster's domains by the embedded server. */
-export function needsQueryFilter({ labels }: NetworkRequest, host: Pick<HostNetwork, 'cluster' | 'egressOf'>): boolean {
+export function needsQueryFilter(
+  { labels }: NetworkRequest,
+  host: Pick<HostNetwork, 'cluster' | 'egressOf'>,
+): boolean {
   const serviceId = labels[SERVICE_ID_LABEL];
   const egress = host.egressOf({ serviceId });
   return egress !== undefined && hasNoDestinations({ serviceId, egress }, host.cluster);

@@ -156,7 +156,10 @@ export class DnsServer {
       const bytesMax = request.transport === 'udp' ? query.udpBytesMax : DNS_MESSAGE_BYTES_MAX;
       return writeAnswer(query, decision, bytesMax);
     }
-    const servers = this.#backend.serversOf(containerId, query.question.name.toLowerCase().replace(/\.$/, ''));
+    const servers = this.#backend.serversOf(
+      containerId,
+      query.question.name.toLowerCase().replace(/\.$/, ''),
+    );
     if (
       servers.length === 0 ||
       this.#forwards >= FORWARDS_MAX ||

@@ -25,7 +25,13 @@ export interface HostNetworkOptions {
 /** Facts observed on the host that the plan needs. */
 export interface ObservedHost extends Pick<
   HostFacts,
-  'underlayMtu' | 'isBehindNat' | 'allRpFilter' | 'hasFastPath' | 'hasNumberedMaps' | 'hasBridgeFilter' | 'ipv6'
+  | 'underlayMtu'
+  | 'isBehindNat'
+  | 'allRpFilter'
+  | 'hasFastPath'
+  | 'hasNumberedMaps'
+  | 'hasBridgeFilter'
+  | 'ipv6'
 > {
   /** Gateways of the host's default routes. */
   readonly gateways?: readonly string[];
@@ -139,7 +145,10 @@ export class HostNetwork {
     }
   }
 
-  egressOf({ serviceId = '', egress }: Pick<LocalContainer, 'serviceId' | 'egress'>): LocalContainer['egress'] {
+  egressOf({
+    serviceId = '',
+    egress,
+  }: Pick<LocalContainer, 'serviceId' | 'egress'>): LocalContainer['egress'] {
     return Object.hasOwn(this.#egress, serviceId) ? this.#egress[serviceId] : egress;
   }
 

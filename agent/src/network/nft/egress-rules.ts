@@ -34,7 +34,9 @@ export function egressChains(family: IpFamily, metadata: readonly string[]): Rec
   ];
   return {
     [NO_METADATA_SET]: { rules: noMetadata },
-    ...(family === 4 ? { [INBOUND_ONLY_SET]: { rules: ['ct direction reply return', 'goto deny_egress'] } } : {}),
+    ...(family === 4
+      ? { [INBOUND_ONLY_SET]: { rules: ['ct direction reply return', 'goto deny_egress'] } }
+      : {}),
     // If conntrack has lost an inbound connection, its reply gets here. A reset would end that connection.
     deny_egress: { rules: ['tcp flags & (syn | ack) == syn reject with tcp reset', 'drop'] },
   };
@@ -45,7 +47,11 @@ export function egressChains(family: IpFamily, metadata: readonly string[]): Rec
  * and the rules above know it only by its own.
  */
 export function bridgeEgress(port: string, address: string, metadata: readonly string[]): NftModel {
-  const set = (definition: string, key: string): NftSet => ({ kind: 'set', definition, elements: new Map([[key, '']]) });
+  const set = (definition: string, key: string): NftSet => ({
+    kind: 'set',
+    definition,
+    elements: new Map([[key, '']]),
+  });
   const hook = 'type filter hook prerouting priority filter - 10; policy accept;';
   return {
     sets: new Map([

@@ -86,7 +86,10 @@ export function udpReplyGuard(
  * Returns the chains for the encrypted links of plain networks. Such a link has a smaller MTU than the containers, and
  * accepts no VXLAN packet from outside the tunnel.
  */
-export function encryptedLinkChains(family: IpFamily, { cluster, naming }: PlanInput): [name: string, chain: NftChain][] {
+export function encryptedLinkChains(
+  family: IpFamily,
+  { cluster, naming }: PlanInput,
+): [name: string, chain: NftChain][] {
   if (cluster === undefined || !hasEncryptedLinks(cluster)) {
     return [];
   }
@@ -96,7 +99,10 @@ export function encryptedLinkChains(family: IpFamily, { cluster, naming }: PlanI
   );
   const vxlan = `udp dport ${String(cluster.self.dataPathPort)}`;
   const peers = usablePeers(cluster).flatMap((peer) => (peer.hasEncryptedLinks === true ? [peer.addr] : []));
-  const plain = cluster.portSettings?.hasEncryptedLinks === true ? [`${vxlan} drop`] : ruleFor(`${vxlan} ip saddr`, peers, 'drop');
+  const plain =
+    cluster.portSettings?.hasEncryptedLinks === true
+      ? [`${vxlan} drop`]
+      : ruleFor(`${vxlan} ip saddr`, peers, 'drop');
   const forward: [string, NftChain] = ['forward_links', chain('forward priority mangle', clamp)];
   return family === 4 ? [forward, ['input_links', chain('input priority filter', plain)]] : [forward];
 }

@@ -237,7 +237,9 @@ function fastPathChain({ fastPathPriority, markMask, prefix }: BaseParameters): 
         fast_path: {
           rules: [
             // The devices of encrypted links have no programs.
-            ...['iifname', 'oifname'].map((side) => `${side} "${tunnelVxlanPrefix({ devicePrefix: prefix })}*" return`),
+            ...['iifname', 'oifname'].map(
+              (side) => `${side} "${tunnelVxlanPrefix({ devicePrefix: prefix })}*" return`,
+            ),
             ...matches.map((match) => `${match} meta priority set ${fastPathPriority} return`),
           ],
         },

@@ -45,7 +45,9 @@ export function nftTableOf(family: IpFamily, name: string): string {
   return `${family === 4 ? 'ip' : 'ip6'} ${name}`;
 }
 
-export type OurTables = Readonly<Record<'ipv4' | 'ipv6' | 'inet' | 'bridge' | 'timeouts' | 'closedPorts', string>>;
+export type OurTables = Readonly<
+  Record<'ipv4' | 'ipv6' | 'inet' | 'bridge' | 'timeouts' | 'closedPorts', string>
+>;
 
 /** Returns all tables that we may create. `inet` and `bridge` enforce isolation. */
 export function ourTables(name: string): OurTables {

@@ -39,7 +39,10 @@ function planEgress(part: Part, container: LocalContainer, { input, networks }: 
     if (address !== undefined) {
       part.element(4, NO_METADATA_SET, address);
       if (host.hasBridgeFilter === true && localNetworks.some(({ id }) => id === networkId)) {
-        part.table('bridge', bridgeEgress(bridgedVethName(naming, endpointId), address, host.metadataAddresses ?? []));
+        part.table(
+          'bridge',
+          bridgeEgress(bridgedVethName(naming, endpointId), address, host.metadataAddresses ?? []),
+        );
       }
     }
   }

@@ -8,7 +8,11 @@ import type { LocalContainer } from '../state/state.ts';
 import { planNetworks } from '../testing/plan-networks.ts';
 import { SAMPLE_CLUSTER, SAMPLE_INPUT } from '../testing/sample-cluster.ts';
 
-const ADDRESSES: Readonly<Record<string, string>> = { ingress: '10.0.0.9', front: '10.0.1.9', inner: '10.0.3.9' };
+const ADDRESSES: Readonly<Record<string, string>> = {
+  ingress: '10.0.0.9',
+  front: '10.0.1.9',
+  inner: '10.0.3.9',
+};
 const LIMITED = { allowsMetadata: false };
 
 function task(networks: readonly string[], egress?: WireEgress): LocalContainer {
@@ -53,8 +57,19 @@ test.each([
 
 test('a task with allow-to: none resolves only the domains of the cluster', () => {
   const policies = [{ serviceId: 'web0', allowTo: [] }];
-  const isolation = { projects: [], olderNodes: [], nodeAddresses: {}, proxyPorts: [], policies, hostPorts: [] };
+  const isolation = {
+    projects: [],
+    olderNodes: [],
+    nodeAddresses: {},
+    proxyPorts: [],
+    policies,
+    hostPorts: [],
+  };
   const mayResolve = (egress: WireEgress | undefined, isDomain: boolean): boolean =>
     mayResolveOutside(task(['front'], egress), { ...SAMPLE_CLUSTER, isolation }, () => isDomain);
-  expect([mayResolve(LIMITED, false), mayResolve(LIMITED, true), mayResolve(undefined, false)]).toEqual([false, true, true]);
+  expect([mayResolve(LIMITED, false), mayResolve(LIMITED, true), mayResolve(undefined, false)]).toEqual([
+    false,
+    true,
+    true,
+  ]);
 });

@@ -221,7 +221,11 @@ export function planOverlay(part: Part, overlay: ActiveOverlay, { input }: PlanC
   }
 }
 
-function vxlanObjects({ cluster, naming, host }: PlanInput, overlay: ActiveOverlay, device: string): KernelObject[] {
+function vxlanObjects(
+  { cluster, naming, host }: PlanInput,
+  overlay: ActiveOverlay,
+  device: string,
+): KernelObject[] {
   if (cluster === undefined) {
     return [];
   }
@@ -234,8 +238,7 @@ function vxlanObjects({ cluster, naming, host }: PlanInput, overlay: ActiveOverl
       type: 'vxlan',
       name: device,
       vni: network.vni,
-      local:
-        host.isBehindNat === true && !isEncrypted ? '' : cluster.self.dataPathAddr,
+      local: host.isBehindNat === true && !isEncrypted ? '' : cluster.self.dataPathAddr,
       port: cluster.self.dataPathPort,
       ...(isEncrypted ? { underlayNetns: naming.tunnelNetns } : {}),
       macAddress: nodeMac(cluster.self.dataPathAddr),
@@ -251,7 +254,9 @@ function vxlanObjects({ cluster, naming, host }: PlanInput, overlay: ActiveOverl
       device,
     },
     ...(network.isIngress ? [routeLocalnet(device)] : []),
-    ...(hasFastPath(host, overlay) && !isSecond ? [{ kind: 'shortcut', device, leadsTo: 'hosts' } as const] : []),
+    ...(hasFastPath(host, overlay) && !isSecond
+      ? [{ kind: 'shortcut', device, leadsTo: 'hosts' } as const]
+      : []),
   ];
 }
 

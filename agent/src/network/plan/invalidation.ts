@@ -76,7 +76,15 @@ function basisOf({ input: { naming, host, cluster }, ingress }: PlanContext): un
     earlierContainers,
     ...facts
   } = host;
-  return [naming, facts, [...earlierContainers], cluster?.self, cluster?.portSettings, ingress?.network, hasEncryptedLinks(cluster)];
+  return [
+    naming,
+    facts,
+    [...earlierContainers],
+    cluster?.self,
+    cluster?.portSettings,
+    ingress?.network,
+    hasEncryptedLinks(cluster),
+  ];
 }
 
 function changedNodes({ peers: before }: PlanContext, { peers: now }: PlanContext): ReadonlySet<string> {

@@ -128,7 +128,8 @@ export class NetworkPlanner {
     const active = [...overlays.values()].flat();
     const nodes = { peers: peers.usable, hosting: tunnel.hosting.values, serving: tunnel.serving.values };
     const hasVxlan =
-      [...peers.usable.values()].some((peer) => !isEncryptedLink(input.cluster, peer)) && active.some(({ network }) => !isEncryptedNetwork(network.driverOpts));
+      [...peers.usable.values()].some((peer) => !isEncryptedLink(input.cluster, peer)) &&
+      active.some(({ network }) => !isEncryptedNetwork(network.driverOpts));
     return {
       kernel,
       flows,

@@ -34,7 +34,9 @@ export class DataPathProbe {
   #cluster: Pick<ClusterTopology, 'self' | 'peers'> | undefined;
   #target: { readonly device: string; readonly addr: string; readonly rounds: ProbeRounds } | undefined;
   /** The second device of the ingress network, and the addresses of the peers behind it. */
-  #tunnel: { readonly device: string; readonly peers: ReadonlySet<string>; mtu?: number | undefined } | undefined;
+  #tunnel:
+    | { readonly device: string; readonly peers: ReadonlySet<string>; mtu?: number | undefined }
+    | undefined;
   #send: ((report: AgentMessage) => void) | undefined;
   #reported: { readonly result: DataPathResult | undefined; ageTicks: number } | undefined;
   #stop: (() => void) | undefined;
@@ -66,7 +68,10 @@ export class DataPathProbe {
     this.#tunnel =
       ingress === undefined || isEncryptedNetwork(ingress.driverOpts) || tunnelled.length === 0
         ? undefined
-        : { device: tunnelVxlanName(DEFAULT_NAMING, ingress.vni), peers: new Set(tunnelled.map((peer) => peer.addr)) };
+        : {
+            device: tunnelVxlanName(DEFAULT_NAMING, ingress.vni),
+            peers: new Set(tunnelled.map((peer) => peer.addr)),
+          };
     this.#target?.rounds.setPeers(this.#cluster.peers.filter(({ isReady }) => isReady));
     if (this.#stop === undefined) {
       this.#stop = poll(this.#ports.timers, PROBE_TICK_MS, () => this.#guard(() => this.#tick()));
@@ -118,7 +123,9 @@ export class DataPathProbe {
     if (this.#cluster !== undefined && peer !== undefined) {
       const { nodeId, dataPathAddr } = this.#cluster.self;
       const frame = { kind, nodeId, bytes: SMALL_BYTES, mtu: 0, heard: HEARD.nothing };
-      this.#linkTo(peer.addr)?.send(encodeProbe(frame, { from: nodeMac(dataPathAddr), to: nodeMac(peer.addr) }));
+      this.#linkTo(peer.addr)?.send(
+        encodeProbe(frame, { from: nodeMac(dataPathAddr), to: nodeMac(peer.addr) }),
+      );
     }
   }
 
@@ -131,7 +138,8 @@ export class DataPathProbe {
     const { rounds } = this.#target;
     const from = nodeMac(this.#target.addr);
     const tunnel = this.#tunnel;
-    const tunnelMtuOf = (addr: string): number | undefined => (tunnel?.peers.has(addr) === true ? tunnel.mtu : undefined);
+    const tunnelMtuOf = (addr: string): number | undefined =>
+      tunnel?.peers.has(addr) === true ? tunnel.mtu : undefined;
     for (const { addr, probe } of rounds.tick(mtu, tunnelMtuOf)) {
       this.#linkTo(addr)?.send(encodeProbe(probe, { from, to: nodeMac(addr) }));
     }

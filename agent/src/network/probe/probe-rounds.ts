@@ -92,7 +92,10 @@ export class ProbeRounds {
   }
 
   /** Advances the time, and returns the probes to send. `tunnelMtuOf` has the MTU for a peer behind another device. */
-  tick(deviceMtu: number, tunnelMtuOf?: (addr: string) => number | undefined): { readonly addr: string; readonly probe: Probe }[] {
+  tick(
+    deviceMtu: number,
+    tunnelMtuOf?: (addr: string) => number | undefined,
+  ): { readonly addr: string; readonly probe: Probe }[] {
     this.#ticks += 1;
     const peers = [...this.#peers.values()];
     const start = this.#cursor % Math.max(1, peers.length);

@@ -45,8 +45,13 @@ export function activeOverlays(
         return address !== undefined && prefixes.some((one) => containsIp(one, address)) ? ipv4 : undefined;
       };
       const [device, group] = [vxlanName(naming, network.vni), overlayGroup(naming, network.vni)];
-      const tunnelDevice = hasTunnel && !isEncryptedNetwork(network.driverOpts) ? tunnelVxlanName(naming, network.vni) : undefined;
-      return subnets.length === 0 ? [] : [{ family: 4, network, device, tunnelDevice, group, subnets, addressOf }];
+      const tunnelDevice =
+        hasTunnel && !isEncryptedNetwork(network.driverOpts)
+          ? tunnelVxlanName(naming, network.vni)
+          : undefined;
+      return subnets.length === 0
+        ? []
+        : [{ family: 4, network, device, tunnelDevice, group, subnets, addressOf }];
     });
 }
 
@@ -107,10 +112,17 @@ export function isEncryptedLink(cluster: Links | undefined, peer: WirePeer): boo
 }
 
 export function hasEncryptedLinks(cluster: Links | undefined): boolean {
-  return cluster?.peers.some((peer) => peer.nodeId !== cluster.self.nodeId && isEncryptedLink(cluster, peer)) === true;
+  return (
+    cluster?.peers.some((peer) => peer.nodeId !== cluster.self.nodeId && isEncryptedLink(cluster, peer)) ===
+    true
+  );
 }
 
 /** Returns the VXLAN device through which a network reaches a peer. The other device has no entry for that peer. */
-export function deviceToward({ device, tunnelDevice }: ActiveOverlay, cluster: Links | undefined, peer: WirePeer): string {
+export function deviceToward(
+  { device, tunnelDevice }: ActiveOverlay,
+  cluster: Links | undefined,
+  peer: WirePeer,
+): string {
   return isEncryptedLink(cluster, peer) ? (tunnelDevice ?? device) : device;
 }

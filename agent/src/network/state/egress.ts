@@ -9,7 +9,8 @@ export function inboundOnlyInterface(
 ): LocalAttachment | undefined {
   const ingress = attachments.find(({ networkId }) => networkOf(networkId)?.isIngress === true);
   const others = attachments.filter((attachment) => attachment !== ingress);
-  const isInternal = others.length > 0 && others.every(({ networkId }) => networkOf(networkId)?.isInternal === true);
+  const isInternal =
+    others.length > 0 && others.every(({ networkId }) => networkOf(networkId)?.isInternal === true);
   return egress !== undefined && isInternal ? ingress : undefined;
 }
 

@@ -56,7 +56,12 @@ export interface ClusterUpdate {
   readonly isDomain?: (name: string) => boolean;
 }
 
-export function completeUpdate({ services, endpoints, egress, ...topology }: ClusterNetworkState): ClusterUpdate {
+export function completeUpdate({
+  services,
+  endpoints,
+  egress,
+  ...topology
+}: ClusterNetworkState): ClusterUpdate {
   return {
     topology,
     ...(egress && { egress }),

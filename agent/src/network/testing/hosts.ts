@@ -149,7 +149,14 @@ export class TestHost {
     const [stateDir, runDir] = [join(this.#root, 'data'), join(this.#root, 'run')];
     await this.call(
       'open',
-      defined({ ...this.options, stateDir, runDir, kernelRelease, nftVersion, wireguard: { port: this.wireguardPort } }),
+      defined({
+        ...this.options,
+        stateDir,
+        runDir,
+        kernelRelease,
+        nftVersion,
+        wireguard: { port: this.wireguardPort },
+      }),
     );
     await this.call('adopt', [...this.containers.values()]);
   }

@@ -27,13 +27,23 @@ test.each<[string, Partial<Reachability>, RegExp]>([
 });
 
 test.each([
-  [{ isEncrypted: true }, PRIVATE, 'no wg', /^the cluster encrypts its networks, and this host cannot: no wg$/],
+  [
+    { isEncrypted: true },
+    PRIVATE,
+    'no wg',
+    /^the cluster encrypts its networks, and this host cannot: no wg$/,
+  ],
   [{ isEncrypted: true }, PUBLIC, undefined, /^none/],
   [{ isEncrypted: false }, PRIVATE, 'no wg', /^none/],
   [{ isEncrypted: false }, PUBLIC, undefined, /^none/],
   [{ isEncrypted: false, encryptionProblems: 'h1 (no wg)' }, PRIVATE, undefined, /^none/],
   [{ isEncrypted: false }, PUBLIC, 'no wg', /^binding .*this host cannot encrypt: no wg/],
-  [{ isEncrypted: false, encryptionProblems: 'h1 (no wg)' }, PUBLIC, undefined, /^binding .*cannot encrypt: h1/],
+  [
+    { isEncrypted: false, encryptionProblems: 'h1 (no wg)' },
+    PUBLIC,
+    undefined,
+    /^binding .*cannot encrypt: h1/,
+  ],
   [{ isEncrypted: false, hasEncryptedLinks: true }, PRIVATE, 'no wg', /^binding .*public nodes.*no wg/],
 ])('a join of the cluster %j at %s with the obstacle %s', (cluster, address, obstacle, expected) => {
   const problem = encryptionProblem(cluster, address, obstacle);

@@ -66,13 +66,19 @@ export function encryptionProblem(
     return { message: `the cluster encrypts its networks, and this host cannot: ${obstacle}` };
   }
   if (isPublicAddress(dataPathAddr) && !isEncrypted && (obstacle ?? encryptionProblems) !== undefined) {
-    const cause = obstacle === undefined ? `these nodes cannot encrypt: ${encryptionProblems ?? ''}` : `this host cannot encrypt: ${obstacle}`;
+    const cause =
+      obstacle === undefined
+        ? `these nodes cannot encrypt: ${encryptionProblems ?? ''}`
+        : `this host cannot encrypt: ${obstacle}`;
     return {
       message: `traffic to the public address ${dataPathAddr} must be encrypted, but ${cause}. Alternatively, use a private --data-path-addr`,
       isBinding: true,
     };
   }
   return obstacle !== undefined && hasEncryptedLinks
-    ? { message: `traffic to the cluster's public nodes is encrypted, and this host cannot encrypt: ${obstacle}`, isBinding: true }
+    ? {
+        message: `traffic to the cluster's public nodes is encrypted, and this host cannot encrypt: ${obstacle}`,
+        isBinding: true,
+      }
     : undefined;
 }

@@ -87,9 +87,15 @@ export async function planJoin(request: SwarmJoinOptions, parts: MembershipOptio
   return planOf(addresses, warnings);
 }
 
-function warningsOf(found: readonly (JoinProblem | undefined)[], isStrict: boolean, isSkipped: boolean): string[] {
+function warningsOf(
+  found: readonly (JoinProblem | undefined)[],
+  isStrict: boolean,
+  isSkipped: boolean,
+): string[] {
   const problems = found.filter((problem) => problem !== undefined);
-  const error = problems.find(({ isWarning, isBinding }) => isWarning !== true && (isStrict || isBinding === true));
+  const error = problems.find(
+    ({ isWarning, isBinding }) => isWarning !== true && (isStrict || isBinding === true),
+  );
   if (!isSkipped && error !== undefined) {
     throw new SwarmError(
       'failed_precondition',

@@ -72,7 +72,8 @@ export function newNodeData(options: NodeDataOptions): {
     log: log.child({ component: 'builds' }),
   });
   const dataPath = new DataPathProbe({
-    link: new ProbeSocket(), tunnelLink: new ProbeSocket(),
+    link: new ProbeSocket(),
+    tunnelLink: new ProbeSocket(),
     timers: processTimers,
     random: () => Math.random(),
     log: log.child({ component: 'data-path' }),

@@ -12,7 +12,8 @@ export function checkEncryption({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
   const isDefault = tx.cluster()?.encryptNetworks === true;
   const plain = plainNetworkNames(tx.list('network'));
   const all = tx.list('node');
-  const isUsed = isDefault || plain.length < tx.count('network') || all.some((node) => node.hasEncryptedLinks);
+  const isUsed =
+    isDefault || plain.length < tx.count('network') || all.some((node) => node.hasEncryptedLinks);
   const nodes = isUsed ? all.filter(({ status }) => status.state === 'ready') : [];
   const findings = nodes.flatMap((node): Finding[] => {
     const cause = encryptionProblemOf(node);

@@ -30,7 +30,9 @@ export function checkExposure({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
       nodes: formatNodeNames(group.map(({ node }) => node)),
     }),
   );
-  const peers = nodes.filter((node) => node.hasEncryptedLinks !== true && isPublicAddress(dataPathAddressOf(node)));
+  const peers = nodes.filter(
+    (node) => node.hasEncryptedLinks !== true && isPublicAddress(dataPathAddressOf(node)),
+  );
   if (tx.count('node') > 1 && peers.length > 0 && plain.length > 0) {
     const params = { nodes: formatNodeNames(peers), networks: formatNames(plain) };
     findings.push({ ...clusterHint('exposed.plainText', params), severity: 'warning' });

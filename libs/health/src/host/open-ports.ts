@@ -46,7 +46,10 @@ export function openPorts(node: Node, settings: PortSettings): Reason[] {
     docker: isManager && dockerPort !== undefined,
     image: true,
     wireguard: settings.hasEncryptedNetwork,
-    vxlan: settings.hasPlainNetwork && node.hasEncryptedLinks !== true && (!isFiltered || isExposed(node, dataPathAddressOf(node))),
+    vxlan:
+      settings.hasPlainNetwork &&
+      node.hasEncryptedLinks !== true &&
+      (!isFiltered || isExposed(node, dataPathAddressOf(node))),
   };
   const reported = parseNodePorts(node.description?.engine.labels?.[NODE_PORTS_LABEL] ?? '');
   return [

@@ -90,7 +90,8 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.network.allow-to':
     'seules adresses hors du cluster que les tâches peuvent joindre, avec des ports facultatifs',
   'skep.network.allow-projects': 'autres projets autorisés à utiliser les ports publiés et les domaines',
-  'skep.network.allow-metadata': 'autoriser les tâches à joindre le service de métadonnées du cloud, qui détient les identifiants du nœud',
+  'skep.network.allow-metadata':
+    'autoriser les tâches à joindre le service de métadonnées du cloud, qui détient les identifiants du nœud',
   'skep.network.node-ports': 'ports des nœuds que les tâches peuvent joindre malgré leur isolation',
   'skep.builder': 'ne construire les images que sur les nœuds portant ce label',
   'skep.git-hosts': 'serveurs Git autorisés à recevoir le secret',

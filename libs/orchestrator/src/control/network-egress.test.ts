@@ -23,6 +23,9 @@ test.each([
   }));
   const created = store.run((tx) => createService(tx, aSpec('web'), store));
   const spec = { ...created.spec, labels, task: { ...created.spec.task, networks } };
-  const rows = deferredDefaultsOf(store.view, defined<Service>({ ...created, spec, hasSafeDefaults: undefined }));
+  const rows = deferredDefaultsOf(
+    store.view,
+    defined<Service>({ ...created, spec, hasSafeDefaults: undefined }),
+  );
   expect(rows.filter((row) => row === 'internalNetworks' || row === 'dns')).toEqual(expected);
 });

@@ -9,9 +9,17 @@ import { encryptedLinksOf } from './network-links.ts';
 const [PRIVATE, PUBLIC, OTHER_PUBLIC] = ['10.0.0.2', '203.0.113.2', '203.0.113.3'];
 const ABLE = { [WIREGUARD_LABEL]: `${'A'.repeat(43)}=,7947,0` };
 
-function addNode(store: TestStore, id: string, dataPathAddr: string, labels: Record<string, string> = ABLE): Node {
+function addNode(
+  store: TestStore,
+  id: string,
+  dataPathAddr: string,
+  labels: Record<string, string> = ABLE,
+): Node {
   const { description } = store.addNode(id);
-  const changes = { dataPathAddr, description: description && { ...description, engine: { version: '1', labels } } };
+  const changes = {
+    dataPathAddr,
+    description: description && { ...description, engine: { version: '1', labels } },
+  };
   store.run((tx) => tx.patch('node', id, changes));
   return store.view.get('node', id)!;
 }
@@ -36,9 +44,11 @@ test('enabling encryption encrypts the links of public nodes, unless a node woul
   addNode(store, 'public', PUBLIC);
   addNode(store, 'private', PRIVATE);
   addNode(store, 'unable', '10.0.0.3', { [WIREGUARD_PROBLEM_LABEL]: 'wg is not installed' });
-  const enable = () => store.run((tx) => updateCluster(tx, { spec: requireCluster(tx).spec, encryptNetworks: true }));
-  const encrypted = () => store.view.list('node').flatMap(({ id, hasEncryptedLinks }) => (hasEncryptedLinks ? [id] : []));
-  expect(enable).toThrow(/fix unable \(wg is not installed\)/);
+  const enable = () =>
+    store.run((tx) => updateCluster(tx, { spec: requireCluster(tx).spec, encryptNetworks: true }));
+  const encrypted = () =>
+    store.view.list('node').flatMap(({ id, hasEncryptedLinks }) => (hasEncryptedLinks ? [id] : []));
+  expect(enable).toThrow(/fix host-unable \(wg is not installed\)/);
   expect(encrypted()).toEqual([]);
   store.run((tx) => tx.remove('node', 'unable'));
   enable();

@@ -37,7 +37,9 @@ export function encryptionProblemsOf(tx: ReadTx): string | undefined {
  * @throws SwarmError `failed_precondition` if that would cut off a node.
  */
 export function encryptPublicLinks(tx: WriteTx): void {
-  const plain = tx.list('node').filter((node) => node.hasEncryptedLinks !== true && isPublicAddress(dataPathAddressOf(node)));
+  const plain = tx
+    .list('node')
+    .filter((node) => node.hasEncryptedLinks !== true && isPublicAddress(dataPathAddressOf(node)));
   const problems = plain.length === 0 ? undefined : encryptionProblemsOf(tx);
   if (problems !== undefined) {
     throw new SwarmError(

@@ -13,7 +13,9 @@ import { invalidField } from './env.ts';
  * @throws SwarmError `invalid_argument`, or `failed_precondition` that names the nodes to upgrade.
  */
 export function assertNetworkPolicy(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
-  const label = [...Object.values(POLICY_LABELS), ALLOW_METADATA_LABEL].find((each) => spec.labels?.[each] !== undefined);
+  const label = [...Object.values(POLICY_LABELS), ALLOW_METADATA_LABEL].find(
+    (each) => spec.labels?.[each] !== undefined,
+  );
   if (label === undefined) {
     return;
   }

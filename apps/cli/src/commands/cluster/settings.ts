@@ -110,7 +110,9 @@ export function registerSettings(program: Command): void {
         );
       }
       if (options.encryptNetworks !== undefined) {
-        print('The default applies to new networks. On existing ones, it encrypts only the traffic of nodes with a public address.');
+        print(
+          'The default applies to new networks. On existing ones, it encrypts only the traffic of nodes with a public address.',
+        );
       }
       if (options.defaultAddrPool !== undefined) {
         print(

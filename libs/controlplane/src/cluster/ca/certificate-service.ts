@@ -7,8 +7,8 @@ import {
   type NodeRole,
 } from '@skep/model';
 import { assertOutsideOverlays } from '@skep/orchestrator';
-import { encryptionProblemsOf } from '@skep/orchestrator/control/network-links';
 import { trustedRootsOf } from '@skep/orchestrator/control/ca-rotation';
+import { encryptionProblemsOf } from '@skep/orchestrator/control/network-links';
 import { assertCanBecomeManager } from '@skep/orchestrator/control/new-manager';
 import type { ReadTx } from '@skep/store';
 import { digestOfToken, type ManagerAddress, type RpcRequest, type RpcResponse } from '@skep/wire';

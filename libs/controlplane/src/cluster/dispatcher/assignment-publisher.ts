@@ -24,7 +24,11 @@ interface Ports extends ReadsState {
 /** Sends state changes to the affected nodes as assignments. */
 export class AssignmentPublisher {
   readonly #ports: Ports;
-  readonly #indexes = { members: new NetworkIndex(), services: new NetworkIndex(), encryptedNodeIds: new Set<string>() };
+  readonly #indexes = {
+    members: new NetworkIndex(),
+    services: new NetworkIndex(),
+    encryptedNodeIds: new Set<string>(),
+  };
   readonly #subscribers = new SubscriberIndex<AgentSession>();
   readonly #shared = new ChangeCache();
   readonly #feeds = new AssignmentFeeds();

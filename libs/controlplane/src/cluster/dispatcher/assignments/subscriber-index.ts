@@ -86,7 +86,8 @@ export class SubscriberIndex<L extends Subscriber> {
       case 'service':
         return this.#ofService(tx, event);
       case 'node':
-        return wireGuardLabelOf(event.old) === wireGuardLabelOf(event.new) && event.old?.hasEncryptedLinks === event.new?.hasEncryptedLinks
+        return wireGuardLabelOf(event.old) === wireGuardLabelOf(event.new) &&
+          event.old?.hasEncryptedLinks === event.new?.hasEncryptedLinks
           ? this.#ofNodeSpec(event)
           : this.#byNode.values();
       case 'cluster':

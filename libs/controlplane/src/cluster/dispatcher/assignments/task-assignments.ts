@@ -52,7 +52,10 @@ export function desiredTask(
     id,
     value: { ...value, ...(portCheck && { portCheck }), ...(egress && { egress }) },
   } as const;
-  return { change, fingerprint: taskFingerprint(value) + JSON.stringify([portCheck, egress?.allowsMetadata]) };
+  return {
+    change,
+    fingerprint: taskFingerprint(value) + JSON.stringify([portCheck, egress?.allowsMetadata]),
+  };
 }
 
 /** Excludes `status`, which the agent reports itself. Only control plane decisions, and a stale status, cause a resend. */

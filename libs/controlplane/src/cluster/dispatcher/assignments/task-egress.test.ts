@@ -12,10 +12,16 @@ test('a deploy sends new limits to the node of a task that it does not replace',
   state.apply({ kind: 'task', index: 1, value: 32 });
   const subscribers = new SubscriberIndex();
   subscribers.upsert({ nodeId: 'n3', networkIds: new Set() });
-  const egress = () => state.assignmentsOf('n3').flatMap((each) => (each.op === 'put' && each.kind === 'task' ? [each.value.egress] : []));
+  const egress = () =>
+    state
+      .assignmentsOf('n3')
+      .flatMap((each) => (each.op === 'put' && each.kind === 'task' ? [each.value.egress] : []));
   const deploy = (labels: Record<string, string>) => {
     const service = state.view.get('service', 'service1')!;
-    state.put('service', defined<Service>({ ...service, spec: { ...service.spec, labels }, hasSafeDefaults: true }));
+    state.put(
+      'service',
+      defined<Service>({ ...service, spec: { ...service.spec, labels }, hasSafeDefaults: true }),
+    );
     expect([...subscribers.affectedBy(state.view, state.changed.at(-1)!.event, [])]).toHaveLength(1);
     return egress();
   };

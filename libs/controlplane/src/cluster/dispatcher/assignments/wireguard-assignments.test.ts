@@ -14,5 +14,10 @@ test('a node with encrypted links gets all keys, and the others only get its key
       })
       .sort();
   expect(summaryOf('n1')).toEqual(['peer n3', 'wireguardPeer n1', 'wireguardPeer n3']);
-  expect(summaryOf('n3')).toEqual(['portSettings cluster', 'wireguardPeer n1', 'wireguardPeer n2', 'wireguardPeer n3']);
+  expect(summaryOf('n3')).toEqual([
+    'portSettings cluster',
+    'wireguardPeer n1',
+    'wireguardPeer n2',
+    'wireguardPeer n3',
+  ]);
 });

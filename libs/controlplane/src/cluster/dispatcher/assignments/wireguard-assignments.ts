@@ -24,7 +24,10 @@ export function keyRotationOf(cluster: Cluster | undefined): NonNullable<WireGua
 
 /** Whether a node on these networks may have a tunnel to any other node. */
 export function needsAllKeys(view: AssignmentView, nodeId: string, networkIds: ReadonlySet<string>): boolean {
-  return view.encryptedNodeIds.has(nodeId) || [...networkIds].some((id) => isEncryptedNetwork(view.tx.get('network', id)?.spec.driverOpts));
+  return (
+    view.encryptedNodeIds.has(nodeId) ||
+    [...networkIds].some((id) => isEncryptedNetwork(view.tx.get('network', id)?.spec.driverOpts))
+  );
 }
 
 /**
@@ -38,7 +41,8 @@ export function desiredWireGuardPeer(
   receiver: { readonly nodeId: string; readonly needsPeerKeys: boolean },
 ): DesiredObject | undefined {
   const isSelf = id === receiver.nodeId;
-  const node = isSelf || receiver.needsPeerKeys || view.encryptedNodeIds.has(id) ? view.tx.get('node', id) : undefined;
+  const node =
+    isSelf || receiver.needsPeerKeys || view.encryptedNodeIds.has(id) ? view.tx.get('node', id) : undefined;
   const identity = wireGuardIdentityOf(node);
   if (identity === undefined) {
     return undefined;

@@ -66,7 +66,11 @@ function conditionsOf(tx: ReadTx, node: Node, { silent, limited }: DataPathResul
   const narrow = readyPeers(limited.map(({ nodeId }) => nodeId));
   if (narrow.length > 0) {
     const smallest = (field: 'lostBytes' | 'passedBytes'): string =>
-      String(Math.min(...limited.map((peer) => peer[field] + (isTunnelled(peer.nodeId) ? WIREGUARD_OVERHEAD_BYTES : 0))));
+      String(
+        Math.min(
+          ...limited.map((peer) => peer[field] + (isTunnelled(peer.nodeId) ? WIREGUARD_OVERHEAD_BYTES : 0)),
+        ),
+      );
     const [lost, passed] = [smallest('lostBytes'), smallest('passedBytes')];
     conditions.push({ kind: 'dataPathMtu', params: { ...describe(narrow), lost, passed } });
   }

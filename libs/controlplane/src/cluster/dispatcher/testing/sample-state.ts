@@ -20,7 +20,11 @@ const STATES: TaskState[] = ['pending', 'assigned', 'running', 'shutdown', 'fail
 /** Writes sample objects to the store. No control loop runs, so they stay as written. */
 export class SampleState extends MemoryState {
   changed: { readonly object: ChangedObject; readonly event: StoreEvent }[] = [];
-  readonly #indexes = { members: new NetworkIndex(), services: new NetworkIndex(), encryptedNodeIds: new Set<string>() };
+  readonly #indexes = {
+    members: new NetworkIndex(),
+    services: new NetworkIndex(),
+    encryptedNodeIds: new Set<string>(),
+  };
 
   constructor() {
     super();
