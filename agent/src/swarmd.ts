@@ -134,8 +134,7 @@ export class Swarmd {
     const proxy = this.#newProxy();
     const membership = this.#newMembership({ engine, networks, store: this.#store, proxy }, identity);
     this.#membership = membership;
-    const swarm = connectSwarm(paths.managerSocket);
-    this.#swarm = swarm;
+    const swarm = (this.#swarm = connectSwarm(paths.managerSocket));
     const audit = this.#newAuditSpool(identity);
     this.#docker = new DockerApiServer({
       engine,

@@ -21,7 +21,7 @@ vi.setConfig({ testTimeout: 240_000 });
 const EVENTUALLY = { timeout: 90_000, interval: 500 };
 
 const probe = (address: string): string =>
-  `if wget -T 5 -Y off -qO- http://${address}:8099/token 2>/dev/null; then :; else echo closed; fi`;
+  `if timeout 10 wget -Y off -qO- http://${address}:8099/token 2>/dev/null; then :; else echo closed; fi`;
 
 async function fromTask(service: string, address: string): Promise<string> {
   const [task] = await runningContainers(fixture.lab.hosts, `com.docker.swarm.service.name=${service}`);
@@ -49,7 +49,7 @@ test('a task reaches the metadata service only while its service allows it', asy
 test('a published port gives an internal task no way out', async () => {
   await fixture.dockerOk('h1', 'network create --driver overlay --internal inner');
   await createService('inner', '--network inner --publish 8080:80');
-  expect(await fromTask('inner', OUTSIDE)).toBe('closed');
+  expect([await fromTask('app', OUTSIDE), await fromTask('inner', OUTSIDE)]).toEqual(['token', 'closed']);
   const request = fixture.lab.client(['curl', '-s', '--noproxy', '*', '-m', '5', 'http://10.88.0.1:8080/']);
   await expect.poll(() => must(request), EVENTUALLY).toContain('404');
 });

@@ -53,9 +53,7 @@ function matchTest(test: unknown, packet: Packet): Match {
   ) {
     return 'no';
   }
-  const key =
-    fieldOf(fieldOf(left, 'payload'), 'field') ??
-    fieldOf(fieldOf(left, 'meta') ?? fieldOf(left, 'ct'), 'key');
+  const key = keyOf(left);
   const concatenated = fieldOf(left, 'concat');
   if (concatenated !== undefined) {
     // The elements of such a set are not compared.
@@ -66,10 +64,16 @@ function matchTest(test: unknown, packet: Packet): Match {
     return 'maybe';
   }
   const field = String(key).replace(/^ip6? /, '');
-  const match = matchField(field, right, packet);
+  const match = FIELD_TESTS[field]?.(right, packet) ?? 'some';
   // An allow list denies the clients that it does not name.
   const isAllowList = isNegated && match === 'some' && ['saddr', 'iif', 'iifname'].includes(field);
   return isAllowList ? 'maybe' : isNegated ? NEGATED[match] : match;
+}
+
+function keyOf(left: unknown): unknown {
+  return (
+    fieldOf(fieldOf(left, 'payload'), 'field') ?? fieldOf(fieldOf(left, 'meta') ?? fieldOf(left, 'ct'), 'key')
+  );
 }
 
 const NEGATED: Readonly<Record<Match, Match>> = {
@@ -80,47 +84,34 @@ const NEGATED: Readonly<Record<Match, Match>> = {
   port: 'no',
 };
 
-function matchField(key: string, right: unknown, packet: Packet): Match {
-  const holds = (isTrue: boolean): Match => (isTrue ? 'yes' : 'no');
-  const isNamedSet = typeof right === 'string' && right.startsWith('@');
-  switch (key) {
-    case 'dport':
-    case 'proto-dst':
-      return isNamedSet
-        ? 'maybe'
-        : includes(right, key === 'dport' ? packet.port : packet.publishedPort)
-          ? 'port'
-          : 'no';
-    case 'l4proto':
-    case 'protocol':
-    case 'nexthdr':
-      return holds(includesProtocol(right, packet));
-    case 'nfproto':
-      return holds(includes(right, `ipv${String(packet.family)}`));
-    case 'state':
-      return holds(includes(right, 'new'));
-    case 'status':
-      return holds(packet.targets !== undefined && includes(right, 'dnat'));
-    case 'daddr':
-      return packet.targets === undefined || isNamedSet
-        ? 'some'
-        : hasTarget(right, packet.targets)
-          ? 'maybe'
-          : 'no';
-    case 'iif':
-    case 'iifname':
-      return includes(right, 'lo') && !isNamedSet
-        ? 'no'
-        : hasDevice(right, packet.uplinks)
-          ? 'maybe'
-          : 'some';
-    case 'oif':
-    case 'oifname':
-      return hasDevice(right, packet.devices) ? 'maybe' : 'no';
-    default:
-      return 'some';
-  }
-}
+type FieldTest = (right: unknown, packet: Packet) => Match;
+
+const holds = (isTrue: boolean): Match => (isTrue ? 'yes' : 'no');
+const isNamedSet = (right: unknown): boolean => typeof right === 'string' && right.startsWith('@');
+const portTest = (right: unknown, port: number): Match =>
+  isNamedSet(right) ? 'maybe' : includes(right, port) ? 'port' : 'no';
+const protocolTest: FieldTest = (right, packet) => holds(includesProtocol(right, packet));
+const inputTest: FieldTest = (right, { uplinks }) =>
+  right === 'lo' ? 'no' : hasDevice(right, uplinks) ? 'maybe' : 'some';
+const outputTest: FieldTest = (right, { devices }) => (hasDevice(right, devices) ? 'maybe' : 'no');
+
+/** By the name of a header field, or the key of `meta` or `ct`. */
+const FIELD_TESTS: Readonly<Record<string, FieldTest>> = {
+  dport: (right, { port }) => portTest(right, port),
+  'proto-dst': (right, { publishedPort }) => portTest(right, publishedPort),
+  l4proto: protocolTest,
+  protocol: protocolTest,
+  nexthdr: protocolTest,
+  nfproto: (right, { family }) => holds(includes(right, `ipv${String(family)}`)),
+  state: (right) => holds(includes(right, 'new')),
+  status: (right, { targets }) => holds(targets !== undefined && includes(right, 'dnat')),
+  daddr: (right, { targets }) =>
+    targets === undefined || isNamedSet(right) ? 'some' : hasTarget(right, targets) ? 'maybe' : 'no',
+  iif: inputTest,
+  iifname: inputTest,
+  oif: outputTest,
+  oifname: outputTest,
+};
 
 function membersOf(right: unknown): readonly unknown[] {
   const members = fieldOf(right, 'set') ?? right;

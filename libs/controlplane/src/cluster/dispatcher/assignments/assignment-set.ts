@@ -122,12 +122,7 @@ export class AssignmentSet {
           view.tx.get('network', object.id)?.spec.ingress === true || this.#scope.networkIds.has(object.id)
         );
       case 'node':
-        keys.add('wireguardPeer', object.id);
-        if (object.id === this.nodeId) {
-          keys.add('portSettings', PORT_SETTINGS_ID);
-          this.#updatePeerKeys(view, keys);
-        }
-        keys.add('proxy', PROXY_ASSIGNMENT_ID);
+        this.#addKeysOfNode(view, object.id, keys);
         return false;
       case 'service':
         keys.add('service', object.id);
@@ -151,6 +146,15 @@ export class AssignmentSet {
         keys.add('proxy', PROXY_ASSIGNMENT_ID);
         this.#sent('task').forEach((_fingerprint, id) => keys.add('task', id));
         return false;
+    }
+  }
+
+  #addKeysOfNode(view: AssignmentView, id: string, keys: Keys): void {
+    keys.add('wireguardPeer', id);
+    keys.add('proxy', PROXY_ASSIGNMENT_ID);
+    if (id === this.nodeId) {
+      keys.add('portSettings', PORT_SETTINGS_ID);
+      this.#updatePeerKeys(view, keys);
     }
   }
 

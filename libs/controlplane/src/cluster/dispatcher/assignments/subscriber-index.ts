@@ -86,10 +86,7 @@ export class SubscriberIndex<L extends Subscriber> {
       case 'service':
         return this.#ofService(tx, event);
       case 'node':
-        return wireGuardLabelOf(event.old) === wireGuardLabelOf(event.new) &&
-          event.old?.hasEncryptedLinks === event.new?.hasEncryptedLinks
-          ? this.#ofNodeSpec(event)
-          : this.#byNode.values();
+        return hasSameTunnel(event.old, event.new) ? this.#ofNodeSpec(event) : this.#byNode.values();
       case 'cluster':
         return hasSameSettings(event.old, event.new) ? [] : this.#byNode.values();
       case 'certificate':
@@ -187,6 +184,13 @@ export class SubscriberIndex<L extends Subscriber> {
       }
     }
   }
+}
+
+function hasSameTunnel(before: Node | undefined, after: Node | undefined): boolean {
+  return (
+    wireGuardLabelOf(before) === wireGuardLabelOf(after) &&
+    before?.hasEncryptedLinks === after?.hasEncryptedLinks
+  );
 }
 
 /** Whether the cluster settings that nodes receive are unchanged. */
