@@ -1,4 +1,4 @@
-import type { VolumeStorage } from './volume-storage.ts';
+import type { VolumeStorage } from './volume.ts';
 
 /** A copy of a volume or data directory. `users` outlive their services. */
 export interface StackDataCopy {

@@ -149,6 +149,11 @@ async function imageBackupOf(
   return schedule.images === true ? {} : newest && { name: newest.name };
 }
 
+async function hasImageBackups(client: Client): Promise<boolean> {
+  const { items } = await client.call('listBackups', {});
+  return items.some(({ images = [] }) => images.length > 0);
+}
+
 /** Returns the error instead of throwing it, so that missing images do not block the data restore. */
 async function tryRestoreImages(
   client: Client,
@@ -163,7 +168,7 @@ async function tryRestoreImages(
       throw error;
     }
     // A cluster whose images are all in registries has none in its backups.
-    if (error.code === 'not_found' && error.message.startsWith('no backup with images')) {
+    if (error.code === 'not_found' && !(await hasImageBackups(client))) {
       return undefined;
     }
     noteWarnings([`images were not restored: ${error.message}`]);

@@ -270,6 +270,26 @@ describe('backups and recovery', () => {
     expect(exitCode).toBe(6);
   });
 
+  test.each([
+    [[], false],
+    [[{ name: 'app' }], true],
+  ])('recover misses the images %j only if a backup lists some', async (images, isMissed) => {
+    const schedule = {
+      destination: { type: 'folder', path: '/mnt' },
+      frequency: { type: 'interval', intervalMs: 300_000 },
+      retention: { last: 1 },
+    };
+    const { swarm } = await fakeManager({
+      ...cluster([], { recoverySinceMs: 1 }),
+      'POST /cluster/recovery': { rev: 1, items: [], skipped: [], warnings: [] },
+      'GET /cluster/backups': { rev: 1, items: [{ ...backup, images }] },
+      'GET /cluster/backup-schedule': { schedule: { ...schedule, images: true, setAtMs: 0, nextAtMs: 0 } },
+      'POST /cluster/backup-jobs': new SwarmError('not_found', 'no images'),
+    });
+    const { stderr, exitCode } = await swarm('recover');
+    expect([stderr.includes('images were not restored'), exitCode !== 0]).toEqual([isMissed, isMissed]);
+  });
+
   test('a backup that lacks a volume is reported as incomplete', async () => {
     const volumes = [
       { node: 'h1', name: 'a', sizeBytes: 2048, uploadedBytes: 1024 },
