@@ -163,7 +163,7 @@ test.each([
 ])('the image in %j is protected from prune and removal', async (settings) => {
   await useImages(['one']);
   await api.call('createService', { body: { ...specOf('current:1', settings), name: 'site' } });
-  expect((await api.call('planPrune', { query: {} })).items).toEqual([]);
+  expect((await api.call('planPrune', { query: { keepLocalImages: false } })).items).toEqual([]);
   expect(await removeImage('unused:1', {})).toContain('service site needs unused:1');
 });
 
@@ -177,7 +177,7 @@ test('a pushed image is still needed by a service that is pinned to its local di
 
 test('a prune neither offers nor removes needed images, and checks bindings at removal', async () => {
   await useImages(['one']);
-  const { items: offered } = await api.call('planPrune', { query: {} });
+  const { items: offered } = await api.call('planPrune', { query: { keepLocalImages: false } });
   expect(offered.map(({ name }) => name)).toEqual(['unused:1']);
   const mounts = [{ type: 'volume' as const, source: 'data', target: '/data' }];
   await api.call('createService', { body: { ...specOf('current:1', { mounts }), name: 'late' } });
@@ -186,7 +186,7 @@ test('a prune neither offers nor removes needed images, and checks bindings at r
     { kind: 'image' as const, nodeId: 'one', id: 'sha256:previous' },
     { kind: 'volume' as const, nodeId: 'one', id: 'data' },
   ];
-  const result = await api.call('pruneHosts', { body: { items } });
+  const result = await api.call('pruneHosts', { body: { items, force: true } });
   expect(result.items.map(({ error }) => error?.message)).toEqual([
     'a rollback of service db needs it',
     'service late is bound to this volume',
