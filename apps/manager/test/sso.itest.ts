@@ -53,6 +53,12 @@ const audit = () =>
   cluster.first.historyAfter(0).flatMap(({ record }) => (record.type === 'audit' ? record : []));
 const stored = () => cluster.first.view((tx) => tx.byName('user', 'ada')!);
 
+const bind = (kind: 'user' | 'group', subject: string) =>
+  leader
+    .local()
+    .call('putRoleBinding', { params: { project: 'default', kind, subject }, body: { role: 'deployer' } });
+const status = async () => (await leader.local().call('getSso', {})).item!;
+
 async function findingCodes(): Promise<string[]> {
   const { text } = await leader.request('GET', '/api/v1/findings', { headers: await leader.bearer() });
   return [...new Set(text.match(/cluster\.sso\w*(?=")/g))];
@@ -114,7 +120,9 @@ describe('sign-in', () => {
 
   test('identifies users by subject, and never takes over an account with the same name or address', async () => {
     await leader.local().call('createUser', { body: { name: 'root', role: 'admin', password: PASSWORD } });
+    await configure({ allowedGroups: ['staff'] });
     const claims = {
+      groups: ['staff'],
       preferred_username: 'root@example.com',
       email: 'root@example.com',
       email_verified: true,
@@ -122,7 +130,7 @@ describe('sign-in', () => {
     provider.accounts.set('s2', claims).set('s3', claims);
     expect((await me(await signIn('s2'))).json).toMatchObject({ name: 'root-2' });
     expect((await me(await signIn('s3'))).json).toMatchObject({ name: 'root-3' });
-    provider.accounts.set('s2', { preferred_username: 'renamed' });
+    provider.accounts.set('s2', { preferred_username: 'renamed', groups: ['staff'] });
     expect((await me(await signIn('s2'))).json).toMatchObject({ name: 'root-2' });
     expect(await user('root-2')).toMatchObject({ role: 'viewer', isProjectMember: true });
     expect((await user('root')).sso).toBeUndefined();
@@ -159,6 +167,17 @@ describe('sign-in', () => {
       detail: expect.stringContaining('ada (s1)') as string,
     });
     expect(await attempt({ email_verified: true, groups: ['staff'] })).toBe('{"name":"ada"}');
+  });
+
+  test('denies an account without an allowed group, a mapped role or a binding, also in an allowed domain', async () => {
+    provider.accounts.set('s1', { email: 'ada@example.com', email_verified: true, groups: ['qa'] });
+    for (const allowedDomains of [[], ['example.com']]) {
+      await configure({ allowedDomains });
+      expect((await finish(await authorize())).text).toContain('no allowed group, mapped role or role in');
+    }
+    expect(cluster.first.view((tx) => tx.count('user'))).toBe(0);
+    await bind('group', 'qa');
+    expect((await me(await signIn())).status).toBe(200);
   });
 
   test('needs no second factor in a cluster that requires one', async () => {
@@ -221,11 +240,28 @@ describe('loss of access', () => {
 
   test('new settings apply to existing users at once', async () => {
     const token = await createToken(await signIn(), 'ci');
-    await configure({ roleMappings: [] });
+    await configure({ roleMappings: [], allowedGroups: ['dev'] });
     await until('the role changes', () => stored().isProjectMember === true);
     await configure({ allowedGroups: ['staff'] });
     await until('the suspension', () => stored().sso?.suspension !== undefined);
     expect((await me(token)).status).toBe(401);
+  });
+
+  test('a user who loses the last binding loses the session, streams and tokens', async () => {
+    const token = await createToken(await signIn(), 'ci');
+    await bind('user', 'ada');
+    await configure({ roleMappings: [] });
+    await until('the role changes', () => stored().isProjectMember === true);
+    const session = await signIn();
+    const stream = await follower.socket('/stream', session).open();
+    expect((await me(token)).status).toBe(200);
+    const params = { project: 'default', kind: 'user', subject: 'ada' } as const;
+    await leader.local().call('removeRoleBinding', { params });
+    expect([(await me(session)).status, (await me(token)).status]).toEqual([401, 401]);
+    await until('the stream closes', () => stream.closeCode === SOCKET_CLOSE.signedOut);
+    cluster.elect(cluster.managers[1]);
+    await until('the suspension', () => stored().sso?.suspension !== undefined);
+    expect((await user()).sessions).toBe(0);
   });
 
   test('removing the settings ends access', async () => {
@@ -255,12 +291,13 @@ describe('loss of access', () => {
     },
   );
 
-  test('without a refresh token, access ends with the grace period, and a finding reports that', async () => {
+  test('without a refresh token, access ends with the check interval, and the status reports that', async () => {
     await configure({ promptsForConsent: false });
     const token = await createToken(await signIn(), 'ci');
     await expect.poll(findingCodes).toEqual(['cluster.ssoNoRefresh']);
-    age(9 * HOUR_MS);
+    age(5 * 60_000);
     expect((await me(token)).status).toBe(401);
+    expect((await status()).error).toContain('issued no refresh token');
     await signIn();
     expect((await me(token)).status).toBe(200);
   });
@@ -301,9 +338,9 @@ describe('administration', () => {
     await expect(root.call('removeUser', { params: { user: 'local' } })).rejects.toThrow(
       'without the identity provider',
     );
-    provider.accounts.set('s1', {});
+    provider.accounts.set('s1', { groups: ['ops'] });
     await verify();
-    expect(await user()).toMatchObject({ role: 'viewer', isProjectMember: true });
+    expect(await user()).toMatchObject({ role: 'operator' });
   });
 
   test('secrets appear in no response, audit entry or log, and are not sent to a new issuer', async () => {
@@ -337,6 +374,21 @@ describe('administration', () => {
     await expect(run()).rejects.toThrow('cannot read the signing keys');
     await configure({ ...provider.settings, issuer: `${provider.issuer}/wrong` });
     await expect(run()).rejects.toThrow(/cannot read the metadata of .*HTTP 404/);
+  });
+
+  test('the status reports a wrong client secret without a test, and the result of each test', async () => {
+    await configure({ clientSecret: 'wrong' });
+    await expect.poll(async () => (await status()).checkedAtMs).toBeDefined();
+    expect((await status()).error).toContain('the client secret is wrong');
+    await configure(provider.settings);
+    await expect.poll(async () => (await status()).checkedAtMs).toBeDefined();
+    expect((await status()).error).toBeUndefined();
+    provider.failing.set('/jwks', 404);
+    await expect(leader.local().call('testSso', {})).rejects.toThrow('signing keys');
+    expect((await status()).error).toContain('signing keys');
+    provider.failing.clear();
+    await leader.local().call('testSso', {});
+    await expect.poll(async () => (await status()).error).toBeUndefined();
   });
 
   test.each([
@@ -397,7 +449,8 @@ describe('CLI login', () => {
     await leader.local().call('createProject', { body: { name: 'staging' } });
     const params = { project: 'staging', kind: 'group', subject: 'qa' } as const;
     await leader.local().call('putRoleBinding', { params, body: { role: 'deployer' } });
-    provider.accounts.set('s1', { preferred_username: 'ada', groups: ['qa'] });
+    await configure({ allowedGroups: ['staff'] });
+    provider.accounts.set('s1', { preferred_username: 'ada', groups: ['qa', 'staff'] });
     const { deviceCode, userCode } = await start();
     await decide(await signIn(), userCode);
     const login = { authorization: `Bearer ${(await poll(deviceCode)).login!.token}` };
@@ -409,7 +462,7 @@ describe('CLI login', () => {
       await create({ ...login, [PROJECT_HEADER]: 'default' }, 'b'),
     ]).toEqual([201, 403]);
     const logs = await follower.socket('/logs/stream', inStaging).open();
-    provider.accounts.set('s1', { groups: [] });
+    provider.accounts.set('s1', { groups: ['staff'] });
     await verify();
     await until('the stream closes', () => logs.closeCode === SOCKET_CLOSE.forbidden);
     expect(await create(inStaging, 'c')).toBe(403);

@@ -52,7 +52,7 @@ export const SsoOptions = z.strictObject({
   usernameClaim: ClaimName,
   /** The values of all these claims are the user's groups. */
   groupsClaims: z.array(ClaimName).max(8),
-  /** If not empty, a user needs one of these groups. */
+  /** If not empty, a user needs one of these groups. If empty, a user needs a mapped role or a role binding. */
   allowedGroups: z.array(SsoGroup).max(200),
   /** If not empty, a user needs a verified email address in one of these domains, or at Google the claim `hd`. */
   allowedDomains: z
@@ -60,12 +60,12 @@ export const SsoOptions = z.strictObject({
     .max(64),
   /** A user gets the highest cluster role of their groups. Without one, the user is a project member. */
   roleMappings: z.array(z.strictObject({ group: SsoGroup, role: UserRole })).max(200),
-  /** How often the leader verifies each user with the provider. */
+  /** How often the leader verifies each user with the provider. A user without a refresh token must sign in this often. */
   checkIntervalMs: z
     .int()
     .min(10_000, 'must be at least 10 seconds')
     .max(86_400_000, 'must be at most 24 hours'),
-  /** How long a user keeps access after the provider last confirmed it. */
+  /** How long a user with a refresh token keeps access after the provider last confirmed it. */
   gracePeriodMs: z
     .int()
     .min(60_000, 'must be at least 1 minute')
@@ -83,7 +83,7 @@ export type SsoSettings = z.infer<typeof SsoSettings>;
 /** The results of the current leader's requests to the provider. It is empty until the first has ended. */
 export const SsoStatus = z.strictObject({
   checkedAtMs: z.int().optional(),
-  /** Present if the provider is unreachable, or the last verification of a user failed. */
+  /** Present if the provider is unreachable or rejects the client, or a user cannot be verified. */
   error: z.string().optional(),
   failingSinceMs: z.int().optional(),
 });

@@ -174,7 +174,7 @@ export const en = {
     'cluster.ssoPending': 'The identity provider {issuer} is not checked yet.',
     'cluster.sso': 'Users cannot be verified with the identity provider {issuer}: {error}',
     'cluster.ssoNoRefresh':
-      'The identity provider issued no refresh token (affected users: {count}). A user whom it disables keeps access until the grace period ends.',
+      'The identity provider issued no refresh token (affected users: {count}). They must sign in again after each check interval.',
     'cluster.heartbeatPending': 'No heartbeat to {host} is confirmed yet.',
     'cluster.heartbeat': 'The heartbeat to {host} failed: {error}',
     'cluster.backup': 'Backups need attention: {why}',

@@ -177,7 +177,7 @@ export const fr: Texts = {
     'cluster.sso':
       'Impossible de vérifier les utilisateurs auprès du fournisseur d’identité {issuer} : {error}',
     'cluster.ssoNoRefresh':
-      'Le fournisseur d’identité n’a émis aucun refresh token (utilisateurs concernés : {count}). Un utilisateur qu’il désactive garde son accès jusqu’à la fin du délai de grâce.',
+      'Le fournisseur d’identité n’a émis aucun refresh token (utilisateurs concernés : {count}). Ils doivent se reconnecter après chaque intervalle de vérification.',
     'cluster.heartbeatPending': 'Aucun heartbeat vers {host} n’est encore confirmé.',
     'cluster.heartbeat': 'Le heartbeat vers {host} a échoué : {error}',
     'cluster.backup': 'Les sauvegardes nécessitent une intervention : {why}',

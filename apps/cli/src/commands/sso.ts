@@ -106,8 +106,8 @@ function registerSet(group: Command): void {
     .option('--no-console-url', "use the console's domain and the addresses of the managers")
     .option('--no-scope', 'select the scopes automatically')
     .option('--no-groups-claim', 'ignore groups')
-    .option('--no-allowed-group', 'admit all groups')
-    .option('--no-allowed-domain', 'admit all domains')
+    .option('--no-allowed-group', 'admit only users with a mapped role or a role in a project')
+    .option('--no-allowed-domain', 'do not check the domain')
     .option('--no-role-mapping', 'remove all role mappings')
     .handle<SetOptions>(async ({ connection: { client }, options }) => {
       const body = defined<Changes>({ ...toChanges(options), clientSecret: await readSecret(options) });
@@ -193,7 +193,7 @@ function printStatus(sso: SsoView): void {
     'Consent prompt': sso.promptsForConsent ? 'on' : 'off',
     'Username claim': sso.usernameClaim,
     'Groups claims': list(sso.groupsClaims, 'none'),
-    'Allowed groups': list(sso.allowedGroups, 'all'),
+    'Allowed groups': list(sso.allowedGroups, 'none; users need a mapped role or a role in a project'),
     'Allowed domains': list(sso.allowedDomains, 'all'),
     'Role mappings': list(
       sso.roleMappings.map(({ group, role }) => `${group}=${role}`),

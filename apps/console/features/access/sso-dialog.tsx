@@ -59,13 +59,13 @@ export function SsoDialog({ sso, onClose, onSaved }: SsoDialogProps) {
       />
       <TextAreaField
         label={t('allowedGroups')}
-        hint={t('allowedHint')}
+        hint={t('allowedGroupsHint')}
         rows={2}
         {...field('allowedGroups')}
       />
       <TextAreaField
         label={t('allowedDomains')}
-        hint={t('allowedHint')}
+        hint={t('allowedDomainsHint')}
         rows={2}
         {...field('allowedDomains')}
       />

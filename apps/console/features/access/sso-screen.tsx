@@ -34,14 +34,17 @@ export function SsoScreen() {
     (signal) => call('getSso', { signal }),
     (data) => (data?.item && data.item.checkedAtMs === undefined ? PENDING_RELOAD_MS : RELOAD_MS),
   );
+  const { reload } = query;
   const [isEditing, setEditing] = useState(false);
   const test = useMutation(async () => (await call('testSso')).scopes.join(' '));
   const [testedScopes, setTestedScopes] = useState<string>();
   const runTest = () => {
     setTestedScopes(undefined);
-    void test.run().then(setTestedScopes);
+    void test.run().then((scopes) => {
+      setTestedScopes(scopes);
+      reload();
+    });
   };
-  const { reload } = query;
   const sso = query.data?.item ?? undefined;
   const removal = useConfirmation(({ issuer }: SsoView) => ({
     title: t('removeTitle'),
@@ -75,7 +78,7 @@ export function SsoScreen() {
             <div className="p-4 sm:px-6">
               <Panel title={sso.displayName} actions={editButton}>
                 <div className="space-y-4">
-                  <Settings sso={sso} />
+                  <Settings sso={sso} hasFailedTest={test.error !== undefined} />
                   <InlineProblem error={test.error} />
                   <p role="status">
                     {testedScopes === undefined ? null : t('testPassed', { scopes: testedScopes })}
@@ -109,7 +112,7 @@ export function SsoScreen() {
   );
 }
 
-function Settings({ sso }: { readonly sso: SsoView }) {
+function Settings({ sso, hasFailedTest }: { readonly sso: SsoView; readonly hasFailedTest: boolean }) {
   const t = useTranslations('sso');
   const shell = useTranslations('shell');
   const duration = useDuration();
@@ -119,12 +122,12 @@ function Settings({ sso }: { readonly sso: SsoView }) {
   return (
     <Facts>
       <Fact name={t('status')}>
-        {sso.error ?? (sso.checkedAtMs === undefined ? t('pending') : t('healthy'))}
+        {hasFailedTest ? t('testFailed') : sso.error ?? (sso.checkedAtMs === undefined ? t('pending') : t('healthy'))}
       </Fact>
       <Fact name={t('issuer')}>{list([sso.issuer], '')}</Fact>
       <Fact name={t('clientId')}>{list([sso.clientId], '')}</Fact>
       <Fact name={t('redirectUris')}>{list(sso.redirectUris, '')}</Fact>
-      <Fact name={t('allowedGroups')}>{list(sso.allowedGroups, t('all'))}</Fact>
+      <Fact name={t('allowedGroups')}>{list(sso.allowedGroups, t('noAllowedGroups'))}</Fact>
       <Fact name={t('allowedDomains')}>{list(sso.allowedDomains, t('all'))}</Fact>
       <Fact name={t('roleMappings')}>{list(mappings, t('noMappings'))}</Fact>
       <Fact name={t('checkInterval')}>{duration(sso.checkIntervalMs)}</Fact>

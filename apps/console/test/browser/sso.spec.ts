@@ -29,6 +29,13 @@ test('an administrator sets up single sign-on, and a user approves a CLI login w
     await expect(page.getByRole('main').getByText('Healthy', { exact: true })).toBeVisible();
     expect(await axeViolations(page)).toEqual([]);
 
+    provider.failing.set('/jwks', 404);
+    await page.getByRole('button', { name: 'Test connection' }).click();
+    await expect(page.getByText('The connection test failed')).toBeVisible();
+    await expect(page.getByRole('main').getByText('Healthy', { exact: true })).toHaveCount(0);
+    provider.failing.clear();
+    await manager.admin.call('testSso');
+
     const signInAs = async (account: string, url: string): Promise<void> => {
       await page.goto('about:blank');
       await context.clearCookies();
@@ -60,6 +67,8 @@ test('an administrator sets up single sign-on, and a user approves a CLI login w
     await openLive(page, '/me');
     await expect(page.getByRole('main').getByText('deployer')).toBeVisible();
     await expect(page.getByLabel('Current password')).toHaveCount(0);
+    // Without the consent prompt, this provider issues no refresh token.
+    expect((await manager.admin.call('getSso')).item?.error).toContain('no refresh token');
     expect(faults).toEqual([]);
   } finally {
     await provider.stop();

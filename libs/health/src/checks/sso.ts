@@ -1,10 +1,10 @@
-import { ssoAccessError } from '@skep/orchestrator/control/sso-users';
+import { countUnverifiableUsers } from '@skep/orchestrator/control/sso-users';
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';
 import { CLUSTER } from '../subjects.ts';
 
-/** Reports when a user whom the identity provider disables would keep access until the grace period ends. */
+/** Reports when users cannot be verified with the identity provider. */
 export function checkSso({ tx, nowMs, sso: status = {} }: ClusterState): CheckResult {
   const issuer = tx.cluster()?.sso?.issuer;
   if (issuer === undefined) {
@@ -17,14 +17,9 @@ export function checkSso({ tx, nowMs, sso: status = {} }: ClusterState): CheckRe
     const reason = { code: 'cluster.sso', params, sinceMs: failingSinceMs };
     findings.push({ subject: CLUSTER, severity: error === undefined ? 'unknown' : 'warning', reason });
   }
-  const unverifiable = tx
-    .list('user')
-    .filter(
-      ({ sso }) => sso?.issuer === issuer && (sso.suspension ?? sso.encryptedRefreshToken) === undefined,
-    )
-    .filter((user) => user.disabled !== true && ssoAccessError(tx, user, nowMs) === undefined);
-  if (unverifiable.length > 0) {
-    const reason = { code: 'cluster.ssoNoRefresh', params: { count: String(unverifiable.length) } };
+  const unverifiable = countUnverifiableUsers(tx, nowMs);
+  if (unverifiable > 0) {
+    const reason = { code: 'cluster.ssoNoRefresh', params: { count: String(unverifiable) } };
     findings.push({ subject: CLUSTER, severity: 'warning', reason });
   }
   return { checked: 1, findings };

@@ -1,5 +1,5 @@
 import { SwarmError, defined } from '@skep/kernel';
-import { GOOGLE_ISSUER, type SsoOptions, type SsoSettings } from '@skep/model';
+import { type SsoOptions, type SsoSettings } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
@@ -80,9 +80,6 @@ function assertConsistent(sso: SsoSettings): void {
   }
   if (sso.scopes.length > 0 && !sso.scopes.includes('openid')) {
     throw invalidField('scopes', 'the scopes must include openid');
-  }
-  if (sso.issuer === GOOGLE_ISSUER && sso.allowedDomains.length + sso.allowedGroups.length === 0) {
-    throw invalidField('allowedDomains', 'every Google account could sign in; set the allowed domains');
   }
   if (/^https:\/\/login\.microsoftonline\.com\/(?:common|organizations|consumers)\b/i.test(sso.issuer)) {
     throw invalidField(

@@ -1,6 +1,6 @@
-import { SwarmError, defined, formatDurationMs, isDeepEqual } from '@skep/kernel';
+import { SwarmError, defined, formatDurationMs, isDeepEqual, isWithinLast } from '@skep/kernel';
 import { UserRole, type SsoAccount, type SsoSettings, type User } from '@skep/model';
-import type { ReadTx, WriteTx } from '@skep/store';
+import { completeState, type ReadTx, type WriteTx } from '@skep/store';
 
 import { removeSessionsOf, revokeSessions } from './access.ts';
 import type { ControlEnv } from './env.ts';
@@ -32,34 +32,86 @@ export function ssoAccessError(tx: ReadTx, user: User | undefined, nowMs: number
     return undefined;
   }
   const settings = tx.cluster()?.sso;
-  const { issuer, suspension, verifiedAtMs } = user.sso;
+  const { issuer, suspension, verifiedAtMs, encryptedRefreshToken } = user.sso;
   if (settings?.issuer !== issuer) {
     return `the identity provider of "${user.name}" is no longer configured`;
   }
   if (suspension !== undefined) {
     return `the account "${user.name}" is suspended until its next sign-in: ${suspension}`;
   }
-  return nowMs < verifiedAtMs + settings.gracePeriodMs
+  // The removal of the last binding applies before the leader suspends the user.
+  const denial = user.isProjectMember === true ? denialOfUser(tx, user) : undefined;
+  if (denial !== undefined) {
+    return `the account "${user.name}" has no access: ${denial}`;
+  }
+  // Without a refresh token, only a sign-in verifies the user. The grace period is for outages.
+  const validityMs = encryptedRefreshToken === undefined ? settings.checkIntervalMs : settings.gracePeriodMs;
+  const cause = encryptedRefreshToken === undefined ? ', because it issued no refresh token' : '';
+  return nowMs < verifiedAtMs + validityMs
     ? undefined
-    : `the identity provider has not confirmed the account "${user.name}" for ${formatDurationMs(settings.gracePeriodMs)}; sign in again`;
+    : `the identity provider has not confirmed the account "${user.name}" for ${formatDurationMs(validityMs)}${cause}; sign in again`;
 }
 
-/** Returns why the settings do not admit an account. */
-export function denialOf(
-  settings: SsoSettings | undefined,
-  { issuer, domain, groups, groupsError }: Pick<SsoIdentity, 'issuer' | 'domain' | 'groups' | 'groupsError'>,
+/** Counts the users who got no refresh token at a sign-in within the grace period. */
+export function countUnverifiableUsers(tx: ReadTx, nowMs: number): number {
+  const settings = tx.cluster()?.sso;
+  return tx
+    .list('user')
+    .filter(isSsoUser)
+    .filter(
+      ({ sso, disabled }) =>
+        sso.issuer === settings?.issuer &&
+        disabled !== true &&
+        (sso.suspension ?? sso.encryptedRefreshToken) === undefined &&
+        isWithinLast(settings.gracePeriodMs, sso.verifiedAtMs, nowMs),
+    ).length;
+}
+
+/**
+ * Returns why an account is not admitted. Anyone may be able to register at the provider, so an account needs an allowed
+ * group, a mapped role or a role binding.
+ */
+function denialOf(
+  tx: ReadTx,
+  account: Pick<SsoIdentity, 'issuer' | 'domain' | 'groups' | 'groupsError'>,
+  userId?: string,
 ): string | undefined {
+  const { issuer, domain, groups, groupsError } = account;
+  const settings = tx.cluster()?.sso;
   if (settings?.issuer !== issuer) {
     return 'the identity provider is no longer configured';
   }
-  const { allowedDomains, allowedGroups } = settings;
+  const { allowedDomains, allowedGroups, roleMappings } = settings;
   if (allowedDomains.length > 0 && !allowedDomains.includes(domain ?? '')) {
     return domain === undefined
       ? 'the provider reports no verified domain for the account'
       : `the domain ${domain} is not allowed`;
   }
-  const isAllowed = allowedGroups.length === 0 || allowedGroups.some((group) => groups.includes(group));
-  return groupsError ?? (isAllowed ? undefined : 'the account is in none of the allowed groups');
+  if (groupsError !== undefined) {
+    return groupsError;
+  }
+  const memberships = new Set(groups);
+  if (allowedGroups.length > 0) {
+    const isAllowed = allowedGroups.some((group) => memberships.has(group));
+    return isAllowed ? undefined : 'the account is in none of the allowed groups';
+  }
+  return roleMappings.some(({ group }) => memberships.has(group)) || hasBinding(tx, memberships, userId)
+    ? undefined
+    : 'the account has no allowed group, mapped role or role in a project; ask an administrator for one';
+}
+
+function denialOfUser(tx: ReadTx, { id, sso, groups = [] }: SsoUser): string | undefined {
+  return denialOf(tx, { ...sso, groups }, id);
+}
+
+function hasBinding(tx: ReadTx, groups: ReadonlySet<string>, userId: string | undefined): boolean {
+  return completeState(tx)
+    .list('project')
+    .some(({ bindings = [] }) =>
+      bindings.some(({ kind, subject }) =>
+        kind === 'group' ? groups.has(subject) : kind === 'user' && subject === userId,
+      ),
+    );
 }
 
 function roleFieldsOf(
@@ -77,12 +129,13 @@ export interface SsoUserChange {
   readonly after: SsoUser;
 }
 
-/** Returns the user as the current settings define it. */
-export function withSsoPolicy(settings: SsoSettings | undefined, user: SsoUser): SsoUser {
+/** Returns the user as the current settings and role bindings define it. */
+export function withSsoPolicy(tx: ReadTx, user: SsoUser): SsoUser {
   const { isProjectMember: _isProjectMember, ...rest } = user;
-  const groups = user.groups ?? [];
-  const denial = denialOf(settings, { ...user.sso, groups });
-  return denial === undefined ? { ...rest, ...roleFieldsOf(settings, groups) } : suspended(user, denial);
+  const denial = denialOfUser(tx, user);
+  return denial === undefined
+    ? { ...rest, ...roleFieldsOf(tx.cluster()?.sso, user.groups ?? []) }
+    : suspended(user, denial);
 }
 
 /** Returns the user without access. Only a new sign-in ends a suspension. */
@@ -100,7 +153,7 @@ export interface Confirmation {
 }
 
 export function confirmed(
-  settings: SsoSettings | undefined,
+  tx: ReadTx,
   user: User,
   confirmation: Confirmation,
 ): SsoUser {
@@ -108,7 +161,7 @@ export function confirmed(
   const { issuer, subject, email, domain, groups, groupsError } = identity;
   const sso = defined<SsoAccount>({ issuer, subject, email, domain, verifiedAtMs, encryptedRefreshToken });
   const next = { ...user, groups: [...groups], sso };
-  return groupsError === undefined ? withSsoPolicy(settings, next) : suspended(next, groupsError);
+  return groupsError === undefined ? withSsoPolicy(tx, next) : suspended(next, groupsError);
 }
 
 /**
@@ -145,16 +198,16 @@ export function signInSsoUser(
   input: Confirmation & { readonly passwordHash: string },
   env: ControlEnv,
 ): SsoUserChange {
-  const settings = requireSso(tx);
+  requireSso(tx);
   const { identity, passwordHash } = input;
   const existing = findSsoUser(tx, identity);
   if (existing?.disabled === true) {
     throw new SwarmError('permission_denied', `the account "${existing.name}" is disabled`);
   }
   if (existing !== undefined) {
-    return storeSsoUser(tx, existing, confirmed(settings, existing, input));
+    return storeSsoUser(tx, existing, confirmed(tx, existing, input));
   }
-  const denial = denialOf(settings, identity);
+  const denial = denialOf(tx, identity);
   if (denial !== undefined) {
     throw new SwarmError('permission_denied', denial);
   }
@@ -166,7 +219,7 @@ export function signInSsoUser(
   }
   const name = freeName(tx, identity.username);
   const user = tx.create('user', { id: env.newId(), name, role: 'viewer', passwordHash });
-  const after = confirmed(settings, user, input);
+  const after = confirmed(tx, user, input);
   tx.update('user', after);
   return { before: undefined, after };
 }

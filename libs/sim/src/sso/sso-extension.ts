@@ -26,7 +26,7 @@ const SETTINGS: SsoSettings = {
   promptsForConsent: false,
   usernameClaim: 'sub',
   groupsClaims: ['groups'],
-  allowedGroups: [],
+  allowedGroups: ['staff', 'platform'],
   allowedDomains: [],
   roleMappings: [{ group: 'platform', role: 'admin' }],
   checkIntervalMs: 10_000,
@@ -48,7 +48,7 @@ export class SsoExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly figures = { ssoRefreshes: 0, ssoRejections: 0, ssoFailures: 0 };
   readonly #accounts = new Map<string, Account>(
-    SUBJECTS.map((subject) => [subject, { isEnabled: true, groups: [], wasRejected: false }]),
+    SUBJECTS.map((subject) => [subject, { isEnabled: true, groups: ['staff'], wasRejected: false }]),
   );
   /** The controller that used each token. */
   readonly #used = new Map<string, object>();
@@ -76,7 +76,7 @@ export class SsoExtension implements WorldExtension {
       () => {
         const account = random.pick([...this.#accounts.values()]);
         account.isEnabled = random.chance(0.7);
-        account.groups = random.pick([[], ['platform']]);
+        account.groups = random.pick([['staff'], ['platform']]);
       },
     );
   }
@@ -109,6 +109,7 @@ export class SsoExtension implements WorldExtension {
       confirmQuorum: () => confirmByWrite(manager),
       provider: {
         probe: () => this.#delay(manager),
+        assertClientAccepted: () => this.#delay(manager),
         refresh: async (_settings, grant) => {
           const user = term;
           await this.#delay(manager);

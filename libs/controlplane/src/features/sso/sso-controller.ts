@@ -43,6 +43,8 @@ export interface SsoPorts extends ControllerPorts, ChangesState {
   readonly provider: {
     /** Rejects if the provider cannot be used with these settings. */
     probe(settings: SsoSettings): Promise<unknown>;
+    /** Rejects if the token endpoint does not accept the client. */
+    assertClientAccepted(settings: SsoSettings): Promise<unknown>;
     refresh(settings: SsoSettings, grant: { subject: string; refreshToken: string }): Promise<Refresh>;
   };
 }
@@ -55,12 +57,26 @@ export function ssoLoop(ports: SsoPorts): SsoLoop {
 
 type UserUpdate = (tx: WriteTx, user: SsoUser) => SsoUser;
 
+interface ProbeResult {
+  readonly error: string | undefined;
+  readonly isReachable: boolean;
+}
+
+interface Probe {
+  readonly settings: SsoSettings | undefined;
+  /** Monotonic. */
+  readonly atMs: number;
+  /** Users are verified even if the check of the client fails, because some providers reject only its invalid token. */
+  readonly isReachable: boolean;
+  readonly status: SsoStatus;
+}
+
 /** Verifies each user of the identity provider regularly, and applies changed settings to all of them. */
 class SsoController implements Controller {
   readonly #ports: SsoPorts;
   readonly #term: Term;
-  /** The last request for the provider's metadata. `atMs` is monotonic. */
-  #probe: { settings: SsoSettings | undefined; atMs: number; status: SsoStatus } | undefined;
+  /** The last test of the connection. */
+  #probe: Probe | undefined;
   /** The users whose last verification failed, by ID. */
   readonly #failures = new Map<string, { retryAtMs: number; error: string; sinceMs: number }>();
   /** Results that are not committed yet, by user ID. Repeating the request would reuse a rotated token. */
@@ -84,14 +100,21 @@ class SsoController implements Controller {
     this.#term.wake();
   }
 
+  /** Shows the result of an administrator's test in the status, and starts a probe. */
+  onTested(settings: SsoSettings, error: string | undefined): void {
+    const result = { error: error ?? (this.#isPaused() ? PAUSED : undefined), isReachable: false };
+    this.#record(settings, result, -Infinity);
+    this.#term.wake();
+  }
+
   async reconcile(): Promise<number> {
     await this.#saveResults();
     const settings = this.#settings();
     if (this.#isProbeDue(settings)) {
-      await this.#applySettings(settings);
-      await this.#runProbe(settings);
+      await this.#applyPolicy();
+      this.#record(settings, await this.#runProbe(settings), this.#ports.clock.monotonicMs());
     }
-    if (settings === undefined || this.#probe?.status.error !== undefined) {
+    if (settings === undefined || this.#probe?.isReachable !== true) {
       return POLL_MS;
     }
     const due = this.#dueUsers(settings);
@@ -119,14 +142,13 @@ class SsoController implements Controller {
     }
     const intervalMs = Math.min(
       settings?.checkIntervalMs ?? Infinity,
-      probe.status.error === undefined ? Infinity : RETRY_MS,
+      probe.isReachable ? Infinity : RETRY_MS,
     );
     return this.#ports.clock.monotonicMs() - probe.atMs >= intervalMs;
   }
 
-  async #runProbe(settings: SsoSettings | undefined): Promise<void> {
+  #record(settings: SsoSettings | undefined, { error, isReachable }: ProbeResult, atMs: number): void {
     const { clock, log } = this.#ports;
-    const error = settings === undefined ? undefined : await this.#probeError(settings);
     const isSame = isDeepEqual(this.#probe?.settings, settings);
     const previous = isSame ? this.#probe?.status : undefined;
     if (!isSame) {
@@ -137,13 +159,20 @@ class SsoController implements Controller {
     }
     const failingSinceMs = error === undefined ? undefined : (previous?.failingSinceMs ?? clock.nowMs());
     const status = defined<SsoStatus>({ checkedAtMs: clock.nowMs(), error, failingSinceMs });
-    this.#probe = { settings, atMs: clock.monotonicMs(), status };
+    this.#probe = { settings, atMs, isReachable, status };
   }
 
-  async #probeError(settings: SsoSettings): Promise<string | undefined> {
-    return this.#isPaused()
-      ? PAUSED
-      : this.#ports.provider.probe(settings).then(() => undefined, errorMessage);
+  async #runProbe(settings: SsoSettings | undefined): Promise<ProbeResult> {
+    if (settings === undefined) {
+      return { error: undefined, isReachable: true };
+    }
+    const { provider } = this.#ports;
+    const errorOf = (request: Promise<unknown>): Promise<string | undefined> =>
+      request.then(() => undefined, errorMessage);
+    const error = this.#isPaused() ? PAUSED : await errorOf(provider.probe(settings));
+    return error === undefined
+      ? { error: await errorOf(provider.assertClientAccepted(settings)), isReachable: true }
+      : { error, isReachable: false };
   }
 
   /** A copy that was restored as a test would use up the refresh tokens of the original. */
@@ -151,10 +180,10 @@ class SsoController implements Controller {
     return this.#ports.view(requireCluster).recovery !== undefined;
   }
 
-  async #applySettings(settings: SsoSettings | undefined): Promise<void> {
+  async #applyPolicy(): Promise<void> {
     for (const user of this.#users()) {
-      if (!isDeepEqual(withSsoPolicy(settings, user), user)) {
-        await this.#update(user.id, (tx, current) => withSsoPolicy(tx.cluster()?.sso, current));
+      if (!isDeepEqual(this.#ports.view((tx) => withSsoPolicy(tx, user)), user)) {
+        await this.#update(user.id, withSsoPolicy);
       }
     }
   }
@@ -218,7 +247,7 @@ class SsoController implements Controller {
           return { ...user, sso: defined({ ...sso, encryptedRefreshToken }) };
         case 'confirmed': {
           const identity = identityOf(result.claims, settings);
-          return confirmed(tx.cluster()?.sso, user, { identity, verifiedAtMs, encryptedRefreshToken });
+          return confirmed(tx, user, { identity, verifiedAtMs, encryptedRefreshToken });
         }
       }
     };
