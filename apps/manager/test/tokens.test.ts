@@ -96,14 +96,15 @@ describe('a CLI login', () => {
     apiToken = await create('ci');
   });
 
-  test("is revoked with the user's sessions, which closes its sockets and lists the remaining tokens", async () => {
+  test("is revoked with the user's sessions, as are the API tokens, which closes its sockets", async () => {
     const socket = await follower.socket('/tasks/t1/exec', login).open();
     expect(await leader.local().call('getUser', { params })).toMatchObject({ sessions: 1, logins: 1 });
     expect(await follower.local().call('endUserSessions', { params })).toMatchObject({
       item: { sessions: 0, logins: 0 },
-      remainingTokens: [{ name: 'ci' }],
+      revokedTokens: ['ci', 'cli on laptop'],
+      remainingTokens: [],
     });
-    expect([await status(login), await status(apiToken)]).toEqual([401, 200]);
+    expect([await status(login), await status(apiToken)]).toEqual([401, 401]);
     await until('the socket is closed', () => socket.closeCode === SOCKET_CLOSE.signedOut);
   });
 

@@ -11,6 +11,7 @@ export const detailsEn = {
   revision: 'revision {what}',
   allSessions: 'all sessions',
   batch: 'batch',
+  allCredentials: 'all sessions, API tokens and client certificates',
   allLogins: 'all sessions and CLI logins',
   labels: 'labels',
   onNode: 'on {what}',

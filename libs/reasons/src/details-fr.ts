@@ -11,6 +11,7 @@ export const detailsFr = {
   revision: 'révision {what}',
   allSessions: 'toutes les sessions',
   batch: 'lot',
+  allCredentials: 'toutes les sessions, tous les jetons d’API et certificats client',
   allLogins: 'toutes les sessions et connexions CLI',
   labels: 'labels',
   onNode: 'sur {what}',

@@ -1,4 +1,4 @@
-import type { RequestOf, TokenView, UserView } from '@skep/contract';
+import type { RequestOf, ResponseOf, TokenView, UserView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 import type { UserRole } from '@skep/model';
 
@@ -116,7 +116,7 @@ function registerUserChanges(user: Command): void {
     .option('--link', LINK_HELP)
     .option(
       '--revoke-sessions',
-      "revoke the user's browser sessions and CLI logins, and list the remaining API tokens",
+      "revoke the user's browser sessions, CLI logins, API tokens and client certificates",
     )
     .option(
       '--reset-second-factor',
@@ -152,7 +152,7 @@ function registerUserChanges(user: Command): void {
       }
       if (revokeSessions === true) {
         const revoked = await connection.client.call('endUserSessions', { params: { user: name } });
-        remainingTokenNotes(name, revoked.remainingTokens).forEach((line) => {
+        revocationNotes(name, revoked).forEach((line) => {
           note(line);
         });
       }
@@ -165,16 +165,19 @@ function registerUserChanges(user: Command): void {
     .handleRemove(({ client }, name) => client.call('removeUser', { params: { user: name } }));
 }
 
-function remainingTokenNotes(user: string, tokens: readonly TokenView[] | undefined): string[] {
-  if (tokens === undefined) {
-    return [
-      'The leader runs an older version, which does not revoke CLI logins. Remove them with "swarm token rm".',
-    ];
-  }
-  const lines = tokens.map((token) => `  ${shortId(token.id)}  ${token.name} (${roleOf(token)})`);
-  return lines.length === 0
-    ? []
-    : [`These API tokens of ${user} are still valid. Remove one with "swarm token rm ID":`, ...lines];
+function revocationNotes(
+  user: string,
+  { revokedTokens = [], remainingTokens = [] }: ResponseOf<'endUserSessions'>,
+): string[] {
+  const list = (title: string, lines: readonly string[]): string[] =>
+    lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`)];
+  return [
+    ...list(`Revoked these API tokens and client certificates of ${user}:`, revokedTokens),
+    ...list(
+      `These API tokens of ${user} are still valid. Remove one with "swarm token rm ID":`,
+      remainingTokens.map((token) => `${shortId(token.id)}  ${token.name} (${roleOf(token)})`),
+    ),
+  ];
 }
 
 async function createPasswordLink({ client }: Connection, user: string): Promise<string> {

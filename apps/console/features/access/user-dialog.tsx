@@ -134,15 +134,15 @@ function RevokeDialog({ verb, user, onClose }: Props & { readonly verb: RevokeAc
       onClose={onClose}
       act={() => act(user.id)}
     >
-      {verb === 'sessions' ? <RemainingTokens user={user} /> : null}
+      {verb === 'sessions' ? <RevokedTokens user={user} /> : null}
     </ConfirmRemoval>
   );
 }
 
 const LOGIN_PREFIX: typeof LOGIN_TOKEN_PREFIX = 'cli on ';
 
-/** Lists the API tokens that stay valid after a user's sessions are revoked. */
-function RemainingTokens({ user }: Pick<Props, 'user'>) {
+/** Lists the API tokens that are revoked with a user's sessions, because programs may depend on them. */
+function RevokedTokens({ user }: Pick<Props, 'user'>) {
   const t = useTranslations('access');
   const shell = useTranslations('shell');
   const { data, error } = useQuery(user.id, async (signal) => {
@@ -158,7 +158,7 @@ function RemainingTokens({ user }: Pick<Props, 'user'>) {
   }
   return (
     <div className="space-y-1">
-      <p>{t('remainingTokens')}</p>
+      <p>{t('revokedTokens')}</p>
       <ul>
         {data.map(({ id, name, role }) => (
           <li key={id}>

@@ -115,13 +115,15 @@ export const accessEndpoints = {
     method: 'DELETE',
     path: '/users/:user/sessions',
     tag: 'access',
-    summary: 'Revoke the console sessions and CLI logins of a user, except the one that sends the request',
+    summary: 'Revoke the sessions, API tokens and client certificates of a user, except the one that sends the request',
     access: 'user.write',
     scope: 'cluster',
     params: z.strictObject({ user: Ref }),
     response: z.object({
       ...changed(UserView).shape,
-      /** The user's tokens that are still valid. Absent from managers before 0.3.0, which do not revoke CLI logins. */
+      /** The names of the revoked CLI logins, API tokens and client certificates. */
+      revokedTokens: z.array(z.string()).optional(),
+      /** The token that sent the request, if it belongs to the user. */
       remainingTokens: z.array(TokenView).optional(),
     }),
   }),

@@ -88,6 +88,17 @@ export function revokeSessions(tx: WriteTx, ref: string, keptId?: string): User 
   return user;
 }
 
+/**
+ * Revokes everything that a thief of the password may have created: sessions, CLI logins, API tokens and client
+ * certificates, except `keptId`. Returns the removed tokens and certificates.
+ */
+export function revokeCredentials(tx: WriteTx, userId: string, keptId?: string): ApiToken[] {
+  removeSessionsOf(tx, userId, keptId);
+  const tokens = tokensOwnedBy(tx, userId).filter(({ id }) => id !== keptId);
+  tokens.forEach(({ id }) => tx.remove('apiToken', id));
+  return tokens;
+}
+
 function removeCliTokensOf(tx: WriteTx, userId: string, keptId: string | undefined): void {
   for (const token of tx.list('apiToken')) {
     if (

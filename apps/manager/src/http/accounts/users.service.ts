@@ -7,6 +7,7 @@ import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel'
 import { isLoginToken, type ApiToken, type User } from '@skep/model';
 import {
   createUser,
+  revokeCredentials,
   revokeSessions,
   isSessionExpired,
   removeUser,
@@ -118,12 +119,18 @@ export class UsersService {
     return { rev, item: this.get(value.id) };
   }
 
-  /** The session or CLI login of the caller stays valid. */
+  /** The session or token of the caller stays valid. */
   async endSessions(ref: string, caller: Caller): Promise<ResponseOf<'endUserSessions'>> {
+    let revokedTokens: string[] = [];
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'session.remove', target: userTarget, detail: coded('allLogins') },
-      (tx) => revokeSessions(tx, ref, caller.principal.sessionId ?? caller.principal.tokenId),
+      { action: 'session.remove', target: userTarget, detail: coded('allCredentials') },
+      (tx) => {
+        const user = resolveUser(tx, ref);
+        const keptId = caller.principal.sessionId ?? caller.principal.tokenId;
+        revokedTokens = revokeCredentials(tx, user.id, keptId).map(({ name }) => name).sort();
+        return user;
+      },
     );
     const remainingTokens = this.controlPlane.view((tx) =>
       this.#validTokens(tx)
@@ -131,7 +138,7 @@ export class UsersService {
         .map((token) => toTokenView(tx, token))
         .toSorted((a, b) => a.name.localeCompare(b.name)),
     );
-    return { rev, item: this.get(value.id), remainingTokens };
+    return { rev, item: this.get(value.id), revokedTokens, remainingTokens };
   }
 
   async remove(ref: string, caller: Caller): Promise<ResponseOf<'removeUser'>> {
