@@ -6,6 +6,8 @@ import { type BodyOf, type Client } from '@skep/contract';
 import { until } from '@skep/kernel/testing';
 import type { SecondFactorPolicy } from '@skep/model/second-factor';
 
+import { accessStatusOf } from '../src/access/authorization.ts';
+import { sessionPrincipal } from '../src/access/principal.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { FakePasskey } from './fake-passkey.ts';
 import { TestApiServer, type TestResponse } from './test-api-server.ts';
@@ -342,4 +344,74 @@ test('no later response, history record or log line has a secret or its stored f
   ]);
   expect([secret, ...codes].filter((text) => stored.includes(text))).toEqual([]);
   expect([secret, ...codes, ...storedSecrets].filter((text) => visible.includes(text))).toEqual([]);
+});
+
+describe('on the internet', () => {
+  const DAY_MS = 86_400_000;
+  /** The requests stay on loopback. The header is that of a reverse proxy. */
+  const postFrom = (client: string, path: string, body: object): Promise<TestResponse> =>
+    follower.request('POST', `/api/v1${path}`, { body, headers: { 'x-forwarded-for': client } });
+  const CLIENT = '203.0.113.7';
+  const start = (): Promise<TestResponse> => postFrom(CLIENT, '/session/enrollment', { ...ADA, type: 'totp' });
+
+  function setApiUrl(apiUrl: string): void {
+    const { nodeId } = cluster.managers[1]!;
+    cluster.commit((tx) => tx.patch('node', nodeId, { manager: { ...tx.get('node', nodeId)!.manager!, apiUrl } }));
+  }
+
+  test.each(['https://203.0.113.1:8377', 'https://[2001:db8::1]:8377'])(
+    'a manager at %s requires a factor of administrators, regardless of the setting',
+    async (apiUrl) => {
+      await setPolicy('off');
+      setApiUrl('https://10.0.0.1:8377');
+      const session = sessionOf(await signIn());
+      const credentials = [session, await tokenOf(session, 'cli on laptop'), await tokenOf(session, 'ci')];
+      setApiUrl(apiUrl);
+      expect(await Promise.all(credentials.map(statusOf))).toEqual([401, 401, 200]);
+      expectPrompt(await signIn(), 'enroll');
+      expect(await statusOf((await enroll()).session)).toBe(200);
+      await root.call('createUser', { body: { name: 'bob', role: 'deployer', password: PASSWORD } });
+      sessionOf(await postFrom(CLIENT, '/session', { ...ADA, username: 'bob' }));
+    },
+  );
+
+  test.each([CLIENT, `10.0.0.9, ${CLIENT}:4000, 10.0.0.8`, '[2001:db8::7]:4000', `::ffff:${CLIENT}`])(
+    'the client %s needs a factor at a private manager',
+    async (client) => {
+      expectPrompt(await postFrom(client, '/session', ADA), 'enroll');
+      sessionOf(await postFrom('192.168.1.7', '/session', ADA));
+    },
+  );
+
+  test('a session that only a password has opened is invalid at a public address', async () => {
+    sessionOf(await signIn());
+    const statusAt = (from: string) =>
+      cluster.first.view((tx) =>
+        accessStatusOf(tx, sessionPrincipal(tx.byName('user', 'ada')!, tx.list('session')[0]!, from), 0),
+      );
+    expect(statusAt('10.0.0.7')).toHaveProperty('grants');
+    expect(statusAt(CLIENT)).toHaveProperty('ended');
+  });
+
+  test('an old password cannot set up the first factor, until root creates a link', async () => {
+    advance(DAY_MS + 1000);
+    for (const response of [await postFrom(CLIENT, '/session', ADA), await start()]) {
+      expect([response.status, response.headers.get('set-cookie')]).toEqual([403, null]);
+      expect(response.text).toContain('swarm user update --link ada');
+    }
+    await until('the audit entry', () => audited().join().includes('correct password from a public address'));
+    const { token } = await root.call('createPasswordLink', { params: { user: 'ada' } });
+    expect((await start()).status).toBe(403);
+    expectPrompt(await postFrom(CLIENT, '/session/password-link', { token, password: PASSWORD }), 'enroll');
+    const { ticket, totp } = (await start()).json as { ticket: string; totp: { secret: string } };
+    sessionOf(await postFrom(CLIENT, '/session/enrollment/complete', { ticket, code: codeOf(totp.secret) }));
+  });
+
+  test('root recovers an account with a reset', async () => {
+    await enroll();
+    advance(DAY_MS);
+    expectPrompt(await postFrom(CLIENT, '/session', ADA), 'verify');
+    await root.call('resetSecondFactor', { params: { user: 'ada' } });
+    expectPrompt(await postFrom(CLIENT, '/session', ADA), 'enroll');
+  });
 });

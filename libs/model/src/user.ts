@@ -41,6 +41,8 @@ export const User = z.strictObject({
   /** Argon2id in PHC string form. */
   passwordHash: z.string(),
   secondFactor: SecondFactorState.optional(),
+  /** Until this time, an administrator can set up a first second factor from a public address. */
+  mayEnrollUntilMs: z.int().optional(),
   disabled: z.boolean().optional(),
   locale: z.string().optional(),
   /** The time of the last sign-in. */

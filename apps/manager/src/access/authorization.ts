@@ -56,7 +56,7 @@ function unconfinedStatusOf(tx: ReadTx, principal: Principal, nowMs: number): Ac
   }
 }
 
-function tokenStatus(tx: ReadTx, { tokenId, name }: Principal, nowMs: number): AccessStatus {
+function tokenStatus(tx: ReadTx, { tokenId, name, from }: Principal, nowMs: number): AccessStatus {
   const token = tx.get('apiToken', tokenId ?? '');
   if (token === undefined) {
     return { ended: 'invalid API token; it may have been removed' };
@@ -69,7 +69,7 @@ function tokenStatus(tx: ReadTx, { tokenId, name }: Principal, nowMs: number): A
   if (token.expiresAtMs <= nowMs) {
     return { ended: `the ${title} has expired` };
   }
-  if (isLoginAwaitingEnrollment(tx, token)) {
+  if (isLoginAwaitingEnrollment(tx, token, from)) {
     return { ended: ENROLLMENT_REQUIRED };
   }
   const owner = tx.get('user', token.ownerId);
@@ -79,13 +79,13 @@ function tokenStatus(tx: ReadTx, { tokenId, name }: Principal, nowMs: number): A
   return { grants: tokenGrants(tx, token) };
 }
 
-function sessionStatus(tx: ReadTx, { sessionId, userId }: Principal, nowMs: number): AccessStatus {
+function sessionStatus(tx: ReadTx, { sessionId, userId, from }: Principal, nowMs: number): AccessStatus {
   const session = tx.get('session', sessionId ?? '');
   const user = tx.get('user', userId ?? '');
   if (session === undefined || user === undefined || isSessionExpired(session, nowMs)) {
     return { ended: 'the session has expired or was revoked; sign in again' };
   }
-  if (mustEnroll(tx, user)) {
+  if (mustEnroll(tx, user, from)) {
     return { ended: ENROLLMENT_REQUIRED };
   }
   return userStatus(tx, user, user.name);

@@ -1,11 +1,12 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { ControlPlane } from '@skep/controlplane';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined, isSwarmError, type Clock } from '@skep/kernel';
 import type { User } from '@skep/model';
+import { isEnrollmentClosed } from '@skep/orchestrator/control/second-factor';
 
 import { FailureAudit } from '../audit/failure-audit.ts';
-import { CONTROL_PLANE } from '../core/tokens.ts';
+import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { PasswordHasher } from './password.ts';
 import { FactorVerifier, type Proof } from './second-factor/factor-verifier.ts';
@@ -20,12 +21,13 @@ export class CredentialChecker {
     @Inject(SignInThrottle) private readonly throttle: SignInThrottle,
     @Inject(FactorVerifier) private readonly verifier: FactorVerifier,
     @Inject(FailureAudit) private readonly failures: FailureAudit,
+    @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
   /**
    * Returns the user of a correct password, and audits a failure as `action`.
    * @throws SwarmError `unauthenticated`, with the same message for an unknown name and a wrong password;
-   * `resource_exhausted`.
+   * `permission_denied` if the password is not accepted from the internet; `resource_exhausted`.
    */
   async checkPassword(
     { username, password }: { readonly username: string; readonly password: string },
@@ -39,6 +41,14 @@ export class CredentialChecker {
         user === undefined ? 'no such account' : isValid ? 'the account is disabled' : 'wrong password';
       this.failures.recordFailedAuthentication(context, defined({ action, user }), reason);
       throw new SwarmError('unauthenticated', 'incorrect username or password');
+    }
+    if (isEnrollmentClosed(user, context.publicAddress ?? '', this.clock.nowMs())) {
+      const reason = 'correct password from a public address, without a second factor';
+      this.failures.recordFailedAuthentication(context, { action, user }, reason);
+      throw new SwarmError(
+        'permission_denied',
+        `an administrator needs a second factor to sign in from a public address; to set one up, run "swarm user update --link ${user.name}" as root on a manager, and open the link`,
+      );
     }
     return user;
   }

@@ -79,7 +79,7 @@ export class SessionService {
       }),
       (tx) => {
         const current = tx.get('user', user.id) ?? user;
-        if (mustEnroll(tx, current) || (current.secondFactor !== undefined && method === undefined)) {
+        if (mustEnroll(tx, current, context.publicAddress) || (current.secondFactor !== undefined && method === undefined)) {
           throw secondFactorNeeded(current);
         }
         removeExpiredSessions(tx);

@@ -210,6 +210,7 @@ export class LeaderInterceptor implements NestInterceptor {
           'x-request-id': requestId,
           [FROM_HEADER]: address,
           [SECURE_HEADER]: isSecure ? '1' : '0',
+          ...pickHeader(request, 'x-forwarded-for'),
           ...pickHeader(request, 'if-match'),
           ...pickHeader(request, 'accept-language'),
           ...pickHeader(request, 'x-requested-with'),

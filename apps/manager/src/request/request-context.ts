@@ -5,6 +5,7 @@ import { isIP } from 'node:net';
 import { CLIENT_ADDRESS_HEADER, CERTIFICATE_SCHEME, type Access } from '@skep/contract';
 import { plainAddress, type ErrorCode } from '@skep/kernel';
 import type { Actor } from '@skep/model';
+import { isPublicAddress } from '@skep/model/node-addresses';
 import { PROXY_KEY_HEADER } from '@skep/wire';
 
 import type { Principal } from '../access/principal.ts';
@@ -23,6 +24,8 @@ export interface RequestContext {
   readonly isForwarded: boolean;
   /** The client's address, or the hostname on the local socket. */
   readonly from: string;
+  /** A public address of the client, if it has one. It may be unverified, so use it only to require more. */
+  readonly publicAddress?: string | undefined;
   principal?: Principal;
   /** Set when the request is admitted. */
   scope?: RequestScope;
@@ -73,20 +76,30 @@ export function openContext(
   const isForDockerClient =
     isLocal && request.headers.authorization?.startsWith(`${CERTIFICATE_SCHEME} `) === true;
   const forwardedFrom = isForwarded || isForDockerClient ? request.headers[FROM_HEADER] : undefined;
+  const from =
+    typeof forwardedFrom === 'string'
+      ? forwardedFrom
+      : isLocal
+        ? source.hostname
+        : (proxiedClient(request, source.proxyKey) ?? plainAddress(request.socket.remoteAddress));
   const context: RequestContext = {
     requestId: requestIdOf(request),
     listener: source.listener,
     isSecure: isForwarded ? request.headers[SECURE_HEADER] === '1' : source.isSecure,
     isForwarded,
-    from:
-      typeof forwardedFrom === 'string'
-        ? forwardedFrom
-        : isLocal
-          ? source.hostname
-          : (proxiedClient(request, source.proxyKey) ?? plainAddress(request.socket.remoteAddress)),
+    from,
+    publicAddress: [from, ...reportedClients(request)].find(isPublicAddress),
   };
   contexts.set(request, context);
   return context;
+}
+
+/** Returns the addresses that any reverse proxy or load balancer reports. Some add a port. */
+function reportedClients({ headers }: IncomingMessage): string[] {
+  const entries = String(headers['x-forwarded-for'] ?? '').split(',');
+  return entries.map((entry) =>
+    plainAddress(entry.trim().replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2')),
+  );
 }
 
 /** Returns the client's address if the request came through the cluster's own ingress proxy. */

@@ -298,7 +298,7 @@ export const ServiceRevisionView = z.strictObject({
 export type ServiceRevisionView = z.infer<typeof ServiceRevisionView>;
 
 export const UserView = z.strictObject({
-  ...User.omit({ passwordHash: true, secondFactor: true, link: true }).shape,
+  ...User.omit({ passwordHash: true, secondFactor: true, mayEnrollUntilMs: true, link: true }).shape,
   /** The types of the user's second factors: `totp`, `passkey`. Absent before 0.4.0. */
   secondFactors: z.array(z.string()).optional(),
   /** Present if the user must set up a second factor at the next sign-in. */

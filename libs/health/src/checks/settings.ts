@@ -2,6 +2,7 @@ import { supports, type Cluster, type Service } from '@skep/model';
 import { ignoredOptions } from '@skep/model/ignored-options';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 import { deferredDefaultsOf } from '@skep/orchestrator/control/deferred-defaults';
+import { isSecondFactorRequired } from '@skep/orchestrator/control/second-factor';
 import { hasProjects, type ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';
@@ -62,7 +63,8 @@ function hasAdminWithoutFactor({ requireSecondFactor }: Cluster, tx: ReadTx): bo
           user.role === 'admin' &&
           user.sso === undefined &&
           user.disabled !== true &&
-          user.secondFactor === undefined,
+          user.secondFactor === undefined &&
+          !isSecondFactorRequired(tx, user),
       )
   );
 }

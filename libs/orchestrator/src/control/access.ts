@@ -14,7 +14,17 @@ export type CreateUserInput = Pick<
 /** @throws SwarmError `name_conflict`. */
 export function createUser(tx: WriteTx, input: CreateUserInput, env: ControlEnv): User {
   assertMemberSupport(tx, input);
-  return tx.create('user', { id: env.newId(), ...input });
+  return tx.create('user', { id: env.newId(), ...input, ...enrollmentPeriodOf(tx, input) });
+}
+
+const ENROLLMENT_PERIOD_MS = 86_400_000;
+
+/** A password that was just issued can set up a second factor from anywhere. An older one may have leaked. */
+export function enrollmentPeriodOf(
+  { nowMs }: WriteTx,
+  { role }: Pick<User, 'role'>,
+): Pick<User, 'mayEnrollUntilMs'> {
+  return role === 'admin' ? { mayEnrollUntilMs: nowMs + ENROLLMENT_PERIOD_MS } : {};
 }
 
 /** An older manager would treat the user as a viewer of the default project. */
@@ -57,7 +67,8 @@ export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
   const next = defined<User>({ ...(revokesAccess ? withoutLink : user), ...changes, isProjectMember });
   assertMemberSupport(tx, input);
   assertNotLastAdmin(tx, user, next);
-  const updated = tx.update('user', next);
+  const enrollment = input.passwordHash === undefined ? {} : enrollmentPeriodOf(tx, next);
+  const updated = tx.update('user', { ...next, ...enrollment });
   if (revokesAccess || next.role !== user.role || next.disabled === true) {
     removeSessionsOf(tx, user.id);
   }

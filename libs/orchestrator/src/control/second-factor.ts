@@ -1,10 +1,11 @@
 import { SwarmError, backoffMs, isWithinLast } from '@skep/kernel';
 import { isLoginToken, type ApiToken, type User } from '@skep/model';
+import { isPublicAddress } from '@skep/model/node-addresses';
 import type { Factor, PasskeyFactor, SecondFactorState, TotpFactor } from '@skep/model/second-factor';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
-import { revokeSessions } from './access.ts';
+import { enrollmentPeriodOf, revokeSessions } from './access.ts';
 import { resolveUser } from './resolve.ts';
 
 const PASSKEYS_MAX = 10;
@@ -13,21 +14,46 @@ const PASSKEYS_MAX = 10;
 const FREE_FAILURES = 5;
 const BACKOFF = { baseMs: 30_000, maxMs: 3_600_000 };
 
-/** Reports whether the cluster setting applies to a user. With single sign-on, the provider checks the factors. */
-export function isSecondFactorRequired(tx: ReadTx, user: User): boolean {
+/**
+ * Reports whether a user needs a second factor. With single sign-on, the provider checks the factors. Regardless of the
+ * cluster setting, an administrator needs one if the API is on the internet. Behind NAT, only `clientAddress` shows that.
+ */
+export function isSecondFactorRequired(tx: ReadTx, user: User, clientAddress = ''): boolean {
   const policy = tx.cluster()?.requireSecondFactor;
-  return user.sso === undefined && (policy === 'all' || (policy === 'admins' && user.role === 'admin'));
+  if (user.sso !== undefined) {
+    return false;
+  }
+  return user.role === 'admin'
+    ? (policy ?? 'off') !== 'off' || isPublicAddress(clientAddress) || hasPublicApi(tx)
+    : policy === 'all';
+}
+
+function hasPublicApi(tx: ReadTx): boolean {
+  return tx.find('node', 'manager').some(({ manager }) => {
+    const host = URL.parse(manager?.apiUrl ?? '')?.hostname ?? '';
+    return isPublicAddress(host.replace(/^\[(.*)\]$/, '$1'));
+  });
 }
 
 /** Reports whether a user lacks a required second factor. The sessions and CLI logins of such a user are invalid. */
-export function mustEnroll(tx: ReadTx, user: User): boolean {
-  return user.secondFactor === undefined && isSecondFactorRequired(tx, user);
+export function mustEnroll(tx: ReadTx, user: User, clientAddress?: string): boolean {
+  return user.secondFactor === undefined && isSecondFactorRequired(tx, user, clientAddress);
+}
+
+/** Reports whether a password is useless at an address. Otherwise its thief could set up the first factor. */
+export function isEnrollmentClosed(user: User, clientAddress: string, nowMs: number): boolean {
+  return (
+    user.role === 'admin' &&
+    user.secondFactor === undefined &&
+    isPublicAddress(clientAddress) &&
+    nowMs >= (user.mayEnrollUntilMs ?? 0)
+  );
 }
 
 /** Reports whether a token is a CLI login, or a certificate requested with one, whose owner {@link mustEnroll}. */
-export function isLoginAwaitingEnrollment(tx: ReadTx, token: ApiToken): boolean {
+export function isLoginAwaitingEnrollment(tx: ReadTx, token: ApiToken, clientAddress: string): boolean {
   const owner = tx.get('user', token.ownerId);
-  if (owner === undefined || !mustEnroll(tx, owner)) {
+  if (owner === undefined || !mustEnroll(tx, owner, clientAddress)) {
     return false;
   }
   const { certificate } = token;
@@ -97,13 +123,13 @@ export function addFactor(tx: WriteTx, user: User, input: AddFactorInput): User 
 }
 
 /** @throws SwarmError `not_found`, or `failed_precondition` for the last factor of a user who must have one. */
-export function requireRemovableFactor(tx: ReadTx, user: User, id: string): Factor {
+export function requireRemovableFactor(tx: ReadTx, user: User, id: string, clientAddress: string): Factor {
   const factors = user.secondFactor?.factors ?? [];
   const factor = factors.find((each) => each.id === id);
   if (factor === undefined) {
     throw new SwarmError('not_found', `second factor ${id} not found`);
   }
-  if (factors.length === 1 && isSecondFactorRequired(tx, user)) {
+  if (factors.length === 1 && isSecondFactorRequired(tx, user, clientAddress)) {
     throw new SwarmError(
       'failed_precondition',
       'the cluster requires a second factor; add another one before you remove the last',
@@ -113,8 +139,8 @@ export function requireRemovableFactor(tx: ReadTx, user: User, id: string): Fact
 }
 
 /** Removes a factor and returns it. The recovery codes are removed with the last one. */
-export function removeFactor(tx: WriteTx, user: User, id: string): Factor {
-  const removed = requireRemovableFactor(tx, user, id);
+export function removeFactor(tx: WriteTx, user: User, id: string, clientAddress: string): Factor {
+  const removed = requireRemovableFactor(tx, user, id, clientAddress);
   const state = requireSecondFactor(user);
   const factors = state.factors.filter((factor) => factor !== removed);
   store(tx, user, factors.length === 0 ? undefined : { ...state, factors });
@@ -130,7 +156,7 @@ export function resetSecondFactor(tx: WriteTx, ref: string): User {
   const user = resolveUser(tx, ref);
   requireSecondFactor(user);
   revokeSessions(tx, user.id);
-  return store(tx, user, undefined);
+  return tx.patch('user', user.id, { secondFactor: undefined, ...enrollmentPeriodOf(tx, user) });
 }
 
 /** @throws SwarmError `failed_precondition`. */
@@ -204,6 +230,6 @@ export function recordUse(tx: WriteTx, user: User, used: Factor): void {
 
 /** An update requires the user's version, so only one of two concurrent uses of a code is committed. */
 function store(tx: WriteTx, user: User, secondFactor: SecondFactorState | undefined): User {
-  const { secondFactor: _previous, ...rest } = user;
+  const { secondFactor: _previous, mayEnrollUntilMs: _untilMs, ...rest } = user;
   return tx.update('user', secondFactor === undefined ? rest : { ...rest, secondFactor });
 }

@@ -62,7 +62,7 @@ export class SecondFactorsController {
     return {
       factors: (user.secondFactor?.factors ?? []).map(toFactorView),
       recoveryCodesLeft: user.secondFactor?.recoveryCodeSha256s.length ?? 0,
-      isRequired: this.controlPlane.view((tx) => isSecondFactorRequired(tx, user)),
+      isRequired: this.controlPlane.view((tx) => isSecondFactorRequired(tx, user, caller.principal.from)),
     };
   }
 
@@ -87,12 +87,12 @@ export class SecondFactorsController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'removeSecondFactor'>> {
     const user = this.#accountOf(caller);
-    this.controlPlane.view((tx) => requireRemovableFactor(tx, user, params.factor));
+    this.controlPlane.view((tx) => requireRemovableFactor(tx, user, params.factor, caller.principal.from));
     await this.#reauthenticate(user, body, caller);
     const { rev } = await this.writer.write<Factor>(
       caller,
       { action: 'secondFactor.remove', target: userTarget(user), detail: describeFactor },
-      (tx) => removeFactor(tx, resolveUser(tx, user.id), params.factor),
+      (tx) => removeFactor(tx, resolveUser(tx, user.id), params.factor, caller.principal.from),
     );
     return { rev };
   }
