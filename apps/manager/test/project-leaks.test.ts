@@ -16,6 +16,8 @@ interface Observer {
   readonly headers: () => Promise<Headers>;
   /** The stacks that are hidden, as project and name. */
   readonly hidden: readonly (readonly [string, string])[];
+  /** It can read neither the metrics nor the state stream. */
+  readonly isStackToken?: true;
 }
 
 const VAULT = ['vault', 'plantedvault'] as const;
@@ -40,6 +42,7 @@ const OBSERVERS: Readonly<Record<string, Observer>> = {
   },
   'a token for one stack': {
     hidden: [VAULT, HOME, SIBLING],
+    isStackToken: true,
     headers: async () => {
       const body = { name: 'ci', role: 'deployer', project: 'team', stack: 'own', days: 1 };
       return { authorization: `Bearer ${(await fixture.root().call('createToken', { body })).token}` };
@@ -227,7 +230,7 @@ describe.each(Object.entries(OBSERVERS))('%s', (_title, observer) => {
     responses['rebalance'] = await call(ENDPOINTS.planRebalance, headers, {});
     for (const server of [fixture.leader, fixture.follower]) {
       responses[server.origin] = (await server.request('GET', '/metrics', { headers })).text;
-      expect(responses[server.origin]).toContain('skep_raft_term');
+      expect(responses[server.origin]).toContain(observer.isStackToken ? 'permission_denied' : 'skep_raft_term');
     }
     expect(
       Object.entries(responses).flatMap(([name, text]) =>
@@ -323,8 +326,8 @@ describe.each(Object.entries(OBSERVERS))('%s', (_title, observer) => {
     }
   });
 
-  test('finds nothing on any WebSocket', async () => {
-    const texts: string[] = [];
+  /** Returns the frames of the state stream while hidden stacks change. */
+  async function readStream(): Promise<string> {
     const stream = await fixture.follower.socket('/stream?project=*', headers, 'console.v1').open();
     stream.send({ t: 'hello', v: 1, topics: STREAM_TOPICS });
     stream.send({ t: 'sub', id: 1, topic: 'stats', scope: { node: 'one' }, every: 500 });
@@ -346,8 +349,12 @@ describe.each(Object.entries(OBSERVERS))('%s', (_title, observer) => {
     await until('the last change arrives', () =>
       stream.frames.some(({ t, rev }) => t === 'delta' && rev === view().logIndex),
     );
-    texts.push(JSON.stringify(stream.frames));
     stream.ws.close();
+    return JSON.stringify(stream.frames);
+  }
+
+  test('finds nothing on any WebSocket', async () => {
+    const texts = observer.isStackToken ? [] : [await readStream()];
     before = hiddenState(observer);
 
     for (const refs of observer.hidden.flatMap(refsOf)) {

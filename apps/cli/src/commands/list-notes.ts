@@ -1,6 +1,7 @@
 import type { Client, FindingView } from '@skep/contract';
 import { errorMessage } from '@skep/kernel';
 
+import { ignoreDenied } from '../connection/errors.ts';
 import { isFailure, namedHeadline, readFindings } from '../connection/findings.ts';
 import { noteWarnings, printList, type Listing, type ListOptions } from '../terminal/output.ts';
 
@@ -42,7 +43,7 @@ export async function printListWithNotes<T>(
 
 async function findingsOrNone(client: Client): Promise<readonly FindingView[]> {
   try {
-    return (await readFindings(client, {}, AbortSignal.timeout(TIMEOUT_MS)))?.items ?? [];
+    return (await readFindings(client, {}, AbortSignal.timeout(TIMEOUT_MS)).catch(ignoreDenied))?.items ?? [];
   } catch (error) {
     noteWarnings([`health is unknown: ${errorMessage(error)}`]);
     return [];

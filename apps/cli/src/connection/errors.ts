@@ -12,6 +12,13 @@ export function ignoreNotFound(error: unknown): undefined {
   }
 }
 
+/** A `catch` handler for details that a token for one stack cannot read, such as nodes. */
+export function ignoreDenied(error: unknown): undefined {
+  if (!isSwarmError(error, 'permission_denied')) {
+    throw error;
+  }
+}
+
 /** A `catch` handler that returns undefined if {@link isMissingEndpoint}. */
 export function ignoreMissingEndpoint(error: unknown): undefined {
   if (!isMissingEndpoint(error)) {

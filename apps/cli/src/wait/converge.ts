@@ -6,6 +6,7 @@ import { blockingPreStart, isTerminalState, type StagedUpdate, type Task } from 
 
 import { activeStageOf } from '@skep/model/staged-update';
 import type { Connection } from '../connection/connection.ts';
+import { ignoreDenied } from '../connection/errors.ts';
 import { languageHeader, terminalReader } from '../terminal/locale.ts';
 import { note } from '../terminal/output.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
@@ -288,7 +289,7 @@ class ServiceWaiter {
       ({ status, desiredState }) => status.state === 'running' && desiredState !== 'running',
     );
     const down = isStopping
-      ? (await client.call('listNodes', { query: { state: 'down' }, headers })).items
+      ? ((await client.call('listNodes', { query: { state: 'down' }, headers }).catch(ignoreDenied))?.items ?? [])
       : [];
     const nowMs = Date.now();
     const downNodeIds = new Set(down.map((node) => node.id));

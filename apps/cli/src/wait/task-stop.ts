@@ -5,6 +5,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import { isTerminalState, originServiceIdOf, type Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
+import { ignoreDenied } from '../connection/errors.ts';
 import { retryWhileNoLeader } from '../connection/retry.ts';
 import { note } from '../terminal/output.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
@@ -77,12 +78,12 @@ async function downNodeNames(
   tasks: readonly Task[],
 ): Promise<ReadonlyMap<string, string>> {
   const pages = await Promise.all(
-    (['down', 'disconnected'] as const).map((state) => client.call('listNodes', { query: { state } })),
+    (['down', 'disconnected'] as const).map((state) => client.call('listNodes', { query: { state } }).catch(ignoreDenied)),
   );
   const used = new Set(tasks.map(({ nodeId }) => nodeId));
   return new Map(
     pages
-      .flatMap(({ items }) => items)
+      .flatMap((page) => page?.items ?? [])
       .filter(({ id }) => used.has(id))
       .map(({ id, description, status }) => [id, `${description?.hostname ?? id} (${status.state})`]),
   );

@@ -177,8 +177,9 @@ export function cachedGrants(grants: Grants): Grants {
 /** Returns all permissions of a caller who acts in a project: those in the project, and those for the cluster. */
 export function effectivePermissions(tx: ReadTx, grants: Grants, project: string): readonly Permission[] {
   const ofRole = permissionsOf(grants.clusterRole, deployerPermissionsIn(tx));
+  const ofCluster = ofRole.filter((each) => !isProjectPermission(each));
   const held = new Set([
-    ...ofRole.filter((each) => !isProjectPermission(each)),
+    ...(grants.stack === undefined ? ofCluster : ofCluster.filter((each) => each === 'token.own')),
     ...grants.permissionsIn(project),
   ]);
   return union(ofRole, ROLE_PERMISSIONS.admin).filter((permission) => held.has(permission));

@@ -7,6 +7,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { IGNORE_EXPIRY, assertSignedIn, authorize, grantsOf, inProject } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
 import { scopeOf } from '../access/request-scope.ts';
+import { assertAllowedForStack } from '../access/stack-token.ts';
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from '../request/endpoint.decorator.ts';
@@ -72,7 +73,8 @@ export class AuthGuard implements CanActivate {
     try {
       assertSignedIn(principal);
       this.controlPlane.view((tx) => {
-        const scope = scopeOf(tx, grantsOf(tx, principal), restScopeRequest(operation, request));
+        const grants = grantsOf(tx, principal);
+        const scope = scopeOf(tx, grants, restScopeRequest(operation, request));
         const context = contextOf(request);
         // Set first, so that a denial is audited in the project of the request.
         context.principal = inProject(principal, scope.project);
@@ -82,6 +84,7 @@ export class AuthGuard implements CanActivate {
           access: endpoint.access,
           nowMs: IGNORE_EXPIRY,
         });
+        assertAllowedForStack(principal, grants, operation);
       });
     } catch (error: unknown) {
       if (endpoint.isWrite || SENSITIVE_READS.has(operation)) {

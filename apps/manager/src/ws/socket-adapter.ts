@@ -11,9 +11,10 @@ import { isObservable, lastValueFrom } from 'rxjs';
 import { WebSocketServer, type WebSocket } from 'ws';
 
 import { admit, type Admission } from '../access/admit.ts';
-import { IGNORE_EXPIRY, assertSignedIn } from '../access/authorization.ts';
+import { IGNORE_EXPIRY, assertSignedIn, grantsOf } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
 import type { ScopeRequest } from '../access/request-scope.ts';
+import { assertAllowedForStack } from '../access/stack-token.ts';
 import { Authenticator, assertSameOrigin } from '../auth/authenticator.ts';
 import { SessionExtender } from '../auth/session-extender.ts';
 import { UNFILTERED_CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
@@ -164,7 +165,7 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
       // The first frame selects the logs, which can be of any project.
       isWide: access === 'task.logs',
     };
-    const admitted = this.#admit(principal, scopeRequest);
+    const admitted = this.#admit(principal, scopeRequest, route.options.path);
     if (admitted instanceof SwarmError && principal.kind !== 'user') {
       throw admitted;
     }
@@ -184,9 +185,10 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
     });
   }
 
-  #admit(principal: Principal, request: ScopeRequest): Admission | SwarmError {
+  #admit(principal: Principal, request: ScopeRequest, path: string): Admission | SwarmError {
     try {
       const admitted = this.controlPlane.view((tx) => admit(tx, principal, request, IGNORE_EXPIRY));
+      assertAllowedForStack(principal, this.controlPlane.view((tx) => grantsOf(tx, principal)), path);
       this.sockets.assertCapacity(principal);
       return admitted;
     } catch (error: unknown) {

@@ -57,7 +57,7 @@ export const PROJECT_ROLES: ReadonlyMap<string, readonly Permission[]> = new Map
   ['admin', PERMISSIONS.filter(isProjectPermission)],
 ]);
 
-/** All that a token for one stack can do: build and deploy the stack, and watch its release. */
+/** The permissions of a token for one stack. Managers further limit it to the endpoints that build, deploy and watch. */
 export const STACK_TOKEN_PERMISSIONS: readonly Permission[] = [
   ...PROJECT_READ_PERMISSIONS,
   'task.logs',

@@ -23,6 +23,7 @@ import {
 } from '@skep/templates';
 
 import type { Connection } from '../../connection/connection.ts';
+import { ignoreDenied } from '../../connection/errors.ts';
 import { sanitizeLine } from '../../terminal/sanitize.ts';
 import { readPlacements } from '../volume/placements.ts';
 import { variablesFromFlags, type FileOptions, type StackInput } from './input.ts';
@@ -57,7 +58,8 @@ export async function readTemplate(
   }
   const { client } = connection;
   const template = await resolveTemplate(() => connection, options.template);
-  const [nodes, stacks] = [await client.call('listNodes', {}), await client.call('listStacks', {})];
+  const nodes = await client.call('listNodes', {}).catch(ignoreDenied);
+  const stacks = await client.call('listStacks', {});
   const exists = stacks.items.some(({ name }) => name === stack);
   const flags = variablesFromFlags(options);
   const current = exists
@@ -67,7 +69,7 @@ export async function readTemplate(
         stack,
         template.questions.filter((each) => isGenerated(each) && !(each.name in flags)),
       );
-  const defaults = defaultValues(template, { node: defaultDataNode(nodes.items), randomBytes });
+  const defaults = defaultValues(template, { node: defaultDataNode(nodes?.items ?? []), randomBytes });
   const prompted =
     process.stdin.isTTY && !exists ? await promptParameters(domainToPrompt(template, flags)) : {};
   const values = mergeParameters(template, { defaults, current, flags: { ...flags, ...prompted } });

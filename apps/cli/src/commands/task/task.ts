@@ -9,6 +9,7 @@ import {
 } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
+import { ignoreDenied } from '../../connection/errors.ts';
 import { qualify } from '../../connection/project.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { ago, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
@@ -47,14 +48,14 @@ export async function printTasks(
   const isTruncated = options.trunc !== false;
   const filters = toQuery(options.filter, FILTERS);
   const { node: onNodes, service: ofServices, 'desired-state': states, ...others } = filters;
-  const [{ items }, { items: nodes }] = await Promise.all([
+  const [{ items }, nodes] = await Promise.all([
     connection.client.call('listTasks', { query: { ...query, ...others } }),
-    connection.client.call('listNodes'),
+    connection.client.call('listNodes').catch(ignoreDenied),
   ]);
-  const byId = new Map(nodes.map((node) => [node.id, node]));
+  const byId = new Map(nodes?.items.map((node) => [node.id, node]));
   const nodeById = (id: string): Node | undefined => byId.get(id);
   const nodeOf = ({ nodeId = '' }: Task): string =>
-    nodeById(nodeId)?.description?.hostname ?? nodeById(nodeId)?.id ?? '';
+    nodeById(nodeId)?.description?.hostname ?? (nodes === undefined ? nodeId : nodeById(nodeId)?.id) ?? '';
   const matches = (
     filter: readonly string[] | undefined,
     ...values: readonly (string | undefined)[]
