@@ -6,17 +6,18 @@ import { connect as connectTls } from 'node:tls';
 import { password as promptPassword, confirm, isCancel } from '@clack/prompts';
 
 import { HttpPool } from '@skep/io/http-pool';
-import { SwarmError, defined, stringAt } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, stringAt } from '@skep/kernel';
 import { LOGIN_TOKEN_PREFIX } from '@skep/model';
 
 import { parseHostResponse } from '../connection/connection.ts';
-import { DEFAULT_CONTEXT, readContexts, writeContexts } from '../connection/contexts.ts';
+import { DEFAULT_CONTEXT, readContexts, removeContext, writeContexts } from '../connection/contexts.ts';
 import { fingerprintOf, hasFingerprint } from '../connection/fingerprint.ts';
 import { DEFAULT_SOCKET, parseHost } from '../connection/target.ts';
 import { note, print, printList, type ListOptions } from '../terminal/output.ts';
 import { isInteractive, promptText } from '../terminal/prompts.ts';
 import { anonymousClient, logInWithBrowser } from './browser-login.ts';
 import type { Command } from './command.ts';
+import { registerLogout } from './logout.ts';
 import { signInWithPassword } from './password-sign-in.ts';
 
 interface LoginOptions {
@@ -30,7 +31,7 @@ interface LoginOptions {
   readonly days: string;
 }
 
-/** Registers `swarm context` and `swarm login`. */
+/** Registers `swarm context`, `swarm login` and `swarm logout`. */
 export function registerContext(program: Command): void {
   const context = program.command('context').description('manage contexts (saved cluster connections)');
   context
@@ -75,15 +76,10 @@ export function registerContext(program: Command): void {
     });
   context
     .command('rm <name>')
-    .description('remove a context and its stored token')
+    .description('remove a context and its stored token; "swarm logout" also revokes the token')
     .examples('swarm context rm production')
     .action((name: string) => {
-      const file = readContexts();
-      const { [name]: removed, ...contexts } = file.contexts;
-      if (removed === undefined) {
-        throw new SwarmError('not_found', `context "${name}" does not exist`);
-      }
-      writeContexts({ ...file, current: file.current === name ? DEFAULT_CONTEXT : file.current, contexts });
+      removeContext(name);
       print(name);
     });
   program
@@ -105,6 +101,7 @@ export function registerContext(program: Command): void {
     .option('--name <name>', 'context name (default: the host in the URL)')
     .option('--days <days>', 'number of days until the token expires', '30')
     .action((url: string, options: LoginOptions) => logIn(url, options));
+  registerLogout(program);
 }
 
 async function logIn(url: string, options: LoginOptions): Promise<void> {
@@ -169,7 +166,11 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
     created = await createToken(`${tokenName} ${new Date().toISOString().replace(/[^\d]/g, '')}`);
   }
   const response = await created.body.text();
-  await call('DELETE', '/session', undefined, { cookie });
+  await call('DELETE', '/session', undefined, { cookie })
+    .then(async (ended) => parseHostResponse(ended.statusCode, await ended.body.text()))
+    .catch((error: unknown) => {
+      note(`warning: the temporary session of this login stays open until it expires: ${errorMessage(error)}`);
+    });
   const token = stringAt(parseHostResponse(created.statusCode, response), 'token');
   if (token === undefined) {
     throw new SwarmError(

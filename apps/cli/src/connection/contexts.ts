@@ -59,3 +59,13 @@ export function writeContexts(file: ContextFile): void {
   chmodSync(`${path}.new`, 0o600);
   renameSync(`${path}.new`, path);
 }
+
+/** @throws SwarmError `not_found`. */
+export function removeContext(name: string): void {
+  const file = readContexts();
+  const { [name]: removed, ...contexts } = file.contexts;
+  if (removed === undefined) {
+    throw new SwarmError('not_found', `context "${name}" does not exist`);
+  }
+  writeContexts({ ...file, current: file.current === name ? DEFAULT_CONTEXT : file.current, contexts });
+}

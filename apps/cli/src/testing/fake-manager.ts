@@ -18,6 +18,7 @@ type Handler = (body: unknown) => object;
 export type Routes = Record<string, object | Handler>;
 
 export interface FakeManager {
+  readonly host: string;
   /** Every request that is not a GET: `METHOD /path?query body`. */
   readonly writes: string[];
   /** The project that the latest request to each `METHOD /path` selected. */
@@ -64,10 +65,12 @@ export async function fakeManager(routes: Routes): Promise<FakeManager> {
     rmSync(directory, { recursive: true, force: true });
   });
   await Promise.all(servers.map((server) => once(server, 'listening')));
+  const host = `unix://${join(directory, 'skep.sock')}`;
   return {
+    host,
     writes,
     projects,
-    swarm: (line) => run(['--host', `unix://${join(directory, 'skep.sock')}`, ...line.split(' ')]),
+    swarm: (line) => run(['--host', host, ...line.split(' ')]),
   };
 }
 

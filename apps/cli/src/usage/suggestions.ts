@@ -35,7 +35,6 @@ const COMMAND_SUGGESTIONS: Readonly<Record<string, Readonly<Record<string, strin
     label: 'swarm node update --label-add key=value ...',
     list: 'swarm service ls',
     log: 'swarm logs ...',
-    logout: 'swarm context rm <context>',
     ls: 'swarm service ls',
     members: 'swarm node ls',
     monitor: 'swarm events --follow',

@@ -3,9 +3,11 @@
 import clsx from 'clsx';
 import { Contrast, KeyRound, LogOut, Settings2, UserRound } from 'lucide-react';
 import { useRouter } from 'next/navigation';
+import { useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
+import { ApiError } from '../../api/http.ts';
 import { useProjectSelection } from '../../api/project.ts';
 import { useConnection, useRows } from '../../live/live.tsx';
 import { isLost } from '../../live/stream-client.ts';
@@ -109,7 +111,18 @@ function UserMenu() {
   const { signedOut } = useSession();
   const { theme } = usePreferences();
   const nextTheme = theme === 'dark' ? 'light' : theme === 'light' ? 'system' : 'dark';
-  return (
+  const [hasSignOutFailed, setSignOutFailed] = useState(false);
+  const signOut = () => {
+    setSignOutFailed(false);
+    call('signOut', { project: '' }).then(signedOut, (error: unknown) => {
+      if (error instanceof ApiError && error.problem.code === 'unauthenticated') {
+        signedOut();
+      } else {
+        setSignOutFailed(true);
+      }
+    });
+  };
+  const menu = (
     <Menu
       trigger={
         <Button tone="ghost" icon={<UserRound size={16} strokeWidth={1.75} />}>
@@ -148,15 +161,32 @@ function UserMenu() {
           key: 'out',
           label: t('signOut'),
           icon: <LogOut size={16} strokeWidth={1.75} />,
-          onSelect: () => {
-            void call('signOut', { project: '' })
-              .catch(() => undefined)
-              .then(() => {
-                signedOut();
-              });
-          },
+          onSelect: signOut,
         },
       ]}
     />
+  );
+  return (
+    <>
+      {menu}
+      {hasSignOutFailed ? <SignOutFailure onRetry={signOut} onClose={() => setSignOutFailed(false)} /> : null}
+    </>
+  );
+}
+
+/** It is not a dialog, because the code of a dialog cannot load while the manager is unreachable. */
+function SignOutFailure({ onRetry, onClose }: { readonly onRetry: () => void; readonly onClose: () => void }) {
+  const t = useTranslations('shell');
+  const common = useTranslations('common');
+  return (
+    <div role="alert" className="fixed top-14 right-4 z-50 w-80 max-w-[calc(100vw-2rem)] space-y-2 rounded-md border border-bad bg-raised p-3">
+      <p>{t('signOutFailed')}</p>
+      <div className="flex justify-end gap-2">
+        <Button onClick={onClose}>{common('cancel')}</Button>
+        <Button tone="primary" onClick={onRetry}>
+          {t('signOut')}
+        </Button>
+      </div>
+    </div>
   );
 }

@@ -152,3 +152,19 @@ test('the managers page shows the finding about an unreachable manager, until it
   setReachability('reachable');
   await expect(banner).toHaveCount(0);
 });
+
+test('a failed sign-out says so, and does not show the sign-in page', async ({ page, context }) => {
+  await openLive(page, '/');
+  await page.route('**/api/v1/session', (route) =>
+    route.request().method() === 'DELETE' ? route.abort() : route.fallback(),
+  );
+  await page.getByRole('button', { name: 'admin', exact: true }).click();
+  await page.getByRole('menuitem', { name: 'Sign out' }).click();
+  const alert = page.getByRole('alert').filter({ hasText: 'you are still signed in' });
+  await expect(alert).toBeVisible();
+  await expect(page.getByLabel('Password', { exact: true })).toHaveCount(0);
+  await page.unroute('**/api/v1/session');
+  await alert.getByRole('button', { name: 'Sign out' }).click();
+  await expect(page.getByLabel('Password', { exact: true })).toBeVisible();
+  expect((await context.request.get('/api/v1/me')).status()).toBe(401);
+});

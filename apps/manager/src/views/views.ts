@@ -237,6 +237,7 @@ export function toMeView(tx: ReadTx, principal: Principal, accepted: readonly Pe
     project: principal.project,
     isProjectMember: grantsOf(tx, principal).hasDefaultRole ? undefined : true,
     userId: principal.userId,
+    tokenId: principal.tokenId,
     locale: principal.locale,
     sessionExpiresAtMs: principal.sessionExpiresAtMs,
   });

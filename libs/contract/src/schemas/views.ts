@@ -351,6 +351,8 @@ export const MeView = z.strictObject({
   role: Role,
   actualRole,
   via: z.enum(['session', 'token', 'local']),
+  /** The ID of the caller's API token. */
+  tokenId: z.string().optional(),
   /** Set for a user of the identity provider, who has no password. */
   isSsoUser: z.literal(true).optional(),
   /** Only the names that the version in the header `x-skep-client-version` accepts. The default is 0.1.0. */
