@@ -4,6 +4,8 @@ import clsx from 'clsx';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { hideSecrets } from '@skep/kernel/hide-secrets';
+
 import { diffParts, lineDiff, type DiffLine, type DiffPart } from '../../edit/changes/line-diff.ts';
 
 const LINE_STYLES = {
@@ -18,9 +20,18 @@ interface TextDiffProps {
   readonly after: string;
 }
 
+/** Compares the real texts, so that a changed secret appears as a changed line. */
+function diffWithoutSecrets(before: string, after: string): DiffLine[] {
+  const [old, updated] = [before, after].map((text) => hideSecrets(text).split('\n'));
+  return lineDiff(before, after).map((line) => ({
+    ...line,
+    text: (line.after === undefined ? old?.[(line.before ?? 0) - 1] : updated?.[line.after - 1]) ?? '',
+  }));
+}
+
 /** Shows a unified diff. Unchanged lines beyond the context are collapsed and expand on click. */
 export function TextDiff({ label, before, after }: TextDiffProps) {
-  const parts = useMemo(() => diffParts(lineDiff(before, after)), [before, after]);
+  const parts = useMemo(() => diffParts(diffWithoutSecrets(before, after)), [before, after]);
   const digits = String(Math.max(...[before, after].map((text) => text.split('\n').length))).length;
   return (
     <div

@@ -1,6 +1,8 @@
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { hideSecretsInField } from '@skep/kernel/hide-secrets';
+
 import { entryText } from '../../edit/changes/entry-text.ts';
 import { fieldLabel, type Labels } from '../../edit/changes/field-labels.ts';
 import { diffSet } from '../../edit/changes/set-diff.ts';
@@ -26,8 +28,8 @@ export function useChangeText(): (change: Change) => Record<'label' | 'from' | '
   const withNames = useNames();
   return ({ path, before, after }) => {
     const { removed = before, added = after } = diffSet(path, before, after) ?? {};
-    const isUserText = /(?:^|\.)(?:env|labels|command|args)\b/.test(path);
-    const text = (value: unknown) => (isUserText ? String : withNames)(entryText(path, value, labels));
+    const isUserText = /(?:^|\.)(?:env|labels|variables|command|args)\b/.test(path);
+    const text = (value: unknown) => (isUserText ? String : withNames)(entryText(path, hideSecretsInField(path, value), labels));
     return { label: fieldLabel(path, labels), from: text(removed), to: text(added) };
   };
 }

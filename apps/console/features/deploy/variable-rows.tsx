@@ -7,13 +7,13 @@ import { useTranslations } from 'use-intl';
 
 import { listEnvFile, type EnvEntry } from '@skep/compose/env-file';
 import { LimitError } from '@skep/kernel/budget';
+import { hideSecrets } from '@skep/kernel/hide-secrets';
 
 import { SOURCE_BYTES_MAX, textOf } from '../../edit/files/stack-files.ts';
 import { variableErrors, withEntries, type VariableRow } from '../../edit/service/variable-rows.ts';
 import { pickFiles } from '../../ui/browser/pick-files.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { CONTROL, TextInput } from '../../ui/controls/field.tsx';
-import { isSecretName } from '../../ui/controls/masked-value.tsx';
 import { ErrorLine, without } from './field-rows.tsx';
 
 const IMPORTED_MAX = 1000;
@@ -153,7 +153,7 @@ function Row({ row, number, deployed, error, onChange, onImport }: RowProps) {
         <ValueInput
           {...(problem === 'quote' ? invalid : {})}
           name={title}
-          isMasked={isSecretName(name) || /:\/\/[^/\s]*:[^/\s]+@/.test(value)}
+          isMasked={hideSecrets(value, name) !== value}
           value={value}
           onChange={(text) => onChange({ name, value: text })}
         />

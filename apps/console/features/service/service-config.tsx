@@ -12,6 +12,7 @@ import { MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button } from '../../ui/controls/button.tsx';
+import { MaskedValue } from '../../ui/controls/masked-value.tsx';
 import { MASK, Masked } from '../../ui/controls/masked.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, FactsPanel } from '../../ui/layout/panel.tsx';
@@ -73,7 +74,7 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
         {Object.keys(spec.labels ?? {}).length === 0 ? <EmptyFact /> : null}
         {Object.entries(spec.labels ?? {}).map(([key, value]) => (
           <Fact key={key} name={<code className="break-all">{key}</code>}>
-            <code className="break-all">{value}</code>
+            <MaskedValue name={key} value={value} />
           </Fact>
         ))}
       </Section>
@@ -118,15 +119,14 @@ function Section({ service, section, children }: SectionProps) {
 }
 
 function CommandLine({ words }: { readonly words: readonly string[] | undefined }) {
+  const t = useTranslations('service');
   if (words?.includes(MASK) === true) {
     return <Masked />;
   }
   return words === undefined || words.length === 0 ? (
     <FromImage />
   ) : (
-    <code className="break-words">
-      {words.map((word) => (/\s/.test(word) ? JSON.stringify(word) : word)).join(' ')}
-    </code>
+    <MaskedValue name={t('sections.command')} value={words.map((word) => (/\s/.test(word) ? JSON.stringify(word) : word)).join(' ')} />
   );
 }
 

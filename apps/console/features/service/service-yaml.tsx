@@ -4,6 +4,8 @@ import { Download, Eye } from 'lucide-react';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { hideSecrets } from '@skep/kernel/hide-secrets';
+
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
@@ -17,7 +19,6 @@ import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { useUserDraft } from '../session/use-user-draft.ts';
-import { maskYaml } from './mask-yaml.ts';
 import { TextEditor, type TextDraft } from './text-editor.tsx';
 
 /** Tab that shows a service as a Compose file. It is editable with the `service.write` permission. */
@@ -35,7 +36,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
     [live],
   );
   const draft = useUserDraft<TextDraft>(`service/${service.id}/text`, base);
-  const masked = useMemo(() => maskYaml(live ?? ''), [live]);
+  const masked = useMemo(() => hideSecrets(live ?? ''), [live]);
   const [isRevealed, setRevealed] = useState(false);
   if (live === undefined || draft.value === undefined) {
     return <Pending query={{ error, reload }} errorTitle={t('yamlFailed')} />;

@@ -4,6 +4,7 @@ import { ownValue } from '@skep/kernel/json';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { hideSecrets } from '@skep/kernel/hide-secrets';
 import type { StackSourceView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
@@ -64,7 +65,7 @@ export function RevisionText({ name, revision, current }: RevisionTextProps) {
           aria-label={t('textOf', { revision })}
           className="max-h-[60vh] overflow-auto rounded-sm border border-line bg-bg px-3 py-2 leading-5"
         >
-          {shown.source}
+          {hideSecrets(shown.source)}
         </pre>
       )}
     </div>

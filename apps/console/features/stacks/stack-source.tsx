@@ -1,7 +1,10 @@
 'use client';
 
-import { Download, FilePen } from 'lucide-react';
+import { Download, Eye, FilePen } from 'lucide-react';
+import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
+
+import { hideSecrets } from '@skep/kernel/hide-secrets';
 
 import { call } from '../../api/call.ts';
 import { useQuery, type QueryResult } from '../../api/use-request.ts';
@@ -9,7 +12,7 @@ import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
 import type { SummarisedService } from '../../live/summaries.ts';
 import { routes } from '../../navigation/routes.ts';
 import { download } from '../../ui/browser/download.ts';
-import { IconButton, LinkButton } from '../../ui/controls/button.tsx';
+import { Button, IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { MaskedValue } from '../../ui/controls/masked-value.tsx';
 import { Fact, FactsPanel, Panel } from '../../ui/layout/panel.tsx';
@@ -92,6 +95,10 @@ interface TextPanelProps {
 function TextPanel({ title, label, file, query: { data, error, reload }, edit }: TextPanelProps) {
   const t = useTranslations('stacks');
   const c = useTranslations('common');
+  const s = useTranslations('service');
+  const [isRevealed, setRevealed] = useState(false);
+  const source = data?.source ?? '';
+  const text = useMemo(() => (isRevealed ? source : hideSecrets(source)), [isRevealed, source]);
   return (
     <Panel
       title={title}
@@ -99,6 +106,11 @@ function TextPanel({ title, label, file, query: { data, error, reload }, edit }:
       actions={
         data === undefined ? null : (
           <>
+            {text === source ? null : (
+              <Button tone="ghost" icon={<Eye size={14} />} onClick={() => setRevealed(true)}>
+                {s('yamlReveal')}
+              </Button>
+            )}
             {edit === undefined ? null : (
               <LinkButton href={edit} tone="ghost" icon={<FilePen size={14} strokeWidth={1.75} />}>
                 {t('editRunning')}
@@ -121,7 +133,7 @@ function TextPanel({ title, label, file, query: { data, error, reload }, edit }:
         <Pending query={{ error, reload }} errorTitle={t('sourceFailed')} rows={6} />
       ) : (
         <div className="h-[max(320px,calc(100dvh-290px))] overflow-hidden rounded-b-md">
-          <YamlEditor key={data.source} text={data.source} label={label} />
+          <YamlEditor key={text} text={text} label={label} />
         </div>
       )}
     </Panel>

@@ -1,5 +1,6 @@
 import { mergeServices, locateInTexts, type NamedText } from '@skep/compose';
 import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
+import { hideSecretsInField } from '@skep/kernel/hide-secrets';
 
 import { note } from '../../terminal/output.ts';
 import { isLegacyBuildWarning } from './legacy-warnings.ts';
@@ -88,9 +89,20 @@ const VALUE_MAX = 60;
 /** The number of characters that a shortened value keeps before the first difference. */
 const CONTEXT = 30;
 
+/** A plan often ends up in a CI log. Marks a changed secret, which would otherwise look the same on both sides. */
+function withoutSecrets({ path, before, after }: FieldChange): [unknown, unknown] {
+  const [from, to] = [hideSecretsInField(path, before), hideSecretsInField(path, after)];
+  if (!Array.isArray(before) || !Array.isArray(after) || !Array.isArray(from) || !Array.isArray(to)) {
+    return [from, to];
+  }
+  const isChanged = (entry: unknown, index: number): entry is string =>
+    typeof entry === 'string' && from.includes(entry) && !before.includes(after[index]);
+  return [from, to.map((entry: unknown, index) => (isChanged(entry, index) ? `${entry} (changed)` : entry))];
+}
+
 /** Formats both values of a change. Long values are shortened around their first difference, such as an image tag. */
-function formatValues({ before, after }: FieldChange): [string, string] {
-  const [from = '', to = ''] = [before, after].map((value) =>
+function formatValues(change: FieldChange): [string, string] {
+  const [from = '', to = ''] = withoutSecrets(change).map((value) =>
     value === undefined ? '(none)' : JSON.stringify(value),
   );
   let common = 0;
