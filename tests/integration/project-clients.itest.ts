@@ -334,3 +334,35 @@ test('project use selects the project of a context, and connections end with the
   await vi.waitFor(() => expect(events.child.exitCode).not.toBeNull(), WAIT);
   expect((await sh('docker -c staging ps')).exitCode).toBe(1);
 }, 90_000);
+
+test('a token for one stack builds, deploys and watches it, and nothing else', async () => {
+  const file = (password: string): string =>
+    compose(`build: ./app\n    ports: ['8099:80']\n    environment: { DB_PASSWORD: ${password} }`);
+  write('ci1.yaml', file('hunter1'));
+  write('ci2.yaml', file('hunter2'));
+  const token = await ok('root ca > ci-ca.pem; root token create --stack site site-ci');
+  const ci = `swarm -H https://${MANAGER}:8377 --ca-file ci-ca.pem --token ${token}`;
+  const output = await ok(`exec 2>&1
+    ${ci} stack deploy --message one --timeout 2m -c ci1.yaml site
+    ${ci} stack plan -c ci2.yaml site
+    ${ci} stack deploy --message two --timeout 2m -c ci2.yaml site
+    ${ci} stack rollback site
+    ${ci} stack ls; ${ci} stack services site; ${ci} stack ps site; ${ci} deployment ls; ${ci} logs site_web`);
+  expect(output).toContain('DB_PASSWORD=•••••••• (changed)');
+  expect(output).toContain('hello from');
+  expect(output).not.toMatch(/hunter|limited to/);
+  for (const command of ['stack rm site', 'stack stop site', 'node ls']) {
+    expect((await sh(`${ci} ${command}`)).stderr, command).toContain('limited to deploying stack site');
+  }
+  await ok(`${ci} docker cert create --project default --output site site`);
+  expect((await get('site', '/nodes', '/info')).match(/limited to deploying/g)).toHaveLength(2);
+  const docker = `DOCKER_HOST=tcp://${MANAGER}:2376 DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=site docker`;
+  expect((await sh(`${docker} stack rm site`)).exitCode).toBe(1);
+  expect(await ok(`${docker} stack services --format '{{.Name}}' site`)).toBe('site_web');
+}, 240_000);
+
+test('swarm logout revokes the login', async () => {
+  expect(await ok('root token ls')).toContain('cli on ');
+  await ok('swarm logout');
+  expect(await ok('root token ls')).not.toContain('cli on ');
+});

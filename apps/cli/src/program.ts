@@ -134,7 +134,7 @@ function addCommands(program: Command): void {
     sso: () => registerSso(program),
     audit: () => registerAudit(program),
     docker: () => registerDocker(program),
-    'context login': () => registerContext(program),
+    'context login logout': () => registerContext(program),
     machine: () => registerMachine(program),
     // Without a name, because it needs all other commands.
     '': () => registerCompletion(program),
