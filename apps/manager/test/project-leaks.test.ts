@@ -230,7 +230,9 @@ describe.each(Object.entries(OBSERVERS))('%s', (_title, observer) => {
     responses['rebalance'] = await call(ENDPOINTS.planRebalance, headers, {});
     for (const server of [fixture.leader, fixture.follower]) {
       responses[server.origin] = (await server.request('GET', '/metrics', { headers })).text;
-      expect(responses[server.origin]).toContain(observer.isStackToken ? 'permission_denied' : 'skep_raft_term');
+      expect(responses[server.origin]).toContain(
+        observer.isStackToken ? 'permission_denied' : 'skep_raft_term',
+      );
     }
     expect(
       Object.entries(responses).flatMap(([name, text]) =>

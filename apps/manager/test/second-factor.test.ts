@@ -352,11 +352,14 @@ describe('on the internet', () => {
   const postFrom = (client: string, path: string, body: object): Promise<TestResponse> =>
     follower.request('POST', `/api/v1${path}`, { body, headers: { 'x-forwarded-for': client } });
   const CLIENT = '203.0.113.7';
-  const start = (): Promise<TestResponse> => postFrom(CLIENT, '/session/enrollment', { ...ADA, type: 'totp' });
+  const start = (): Promise<TestResponse> =>
+    postFrom(CLIENT, '/session/enrollment', { ...ADA, type: 'totp' });
 
   function setApiUrl(apiUrl: string): void {
     const { nodeId } = cluster.managers[1]!;
-    cluster.commit((tx) => tx.patch('node', nodeId, { manager: { ...tx.get('node', nodeId)!.manager!, apiUrl } }));
+    cluster.commit((tx) =>
+      tx.patch('node', nodeId, { manager: { ...tx.get('node', nodeId)!.manager!, apiUrl } }),
+    );
   }
 
   test.each(['https://203.0.113.1:8377', 'https://[2001:db8::1]:8377'])(
@@ -396,12 +399,13 @@ describe('on the internet', () => {
   test('an old password cannot set up the first factor, until root creates a link', async () => {
     advance(DAY_MS + 1000);
     for (const response of [await postFrom(CLIENT, '/session', ADA), await start()]) {
-      expect([response.status, response.headers.get('set-cookie')]).toEqual([403, null]);
+      expect(response.json).toMatchObject({ code: 'failed_precondition' });
+      expect(response.headers.get('set-cookie')).toBeNull();
       expect(response.text).toContain('swarm user update --link ada');
     }
     await until('the audit entry', () => audited().join().includes('correct password from a public address'));
     const { token } = await root.call('createPasswordLink', { params: { user: 'ada' } });
-    expect((await start()).status).toBe(403);
+    expect((await start()).json).toMatchObject({ code: 'failed_precondition' });
     expectPrompt(await postFrom(CLIENT, '/session/password-link', { token, password: PASSWORD }), 'enroll');
     const { ticket, totp } = (await start()).json as { ticket: string; totp: { secret: string } };
     sessionOf(await postFrom(CLIENT, '/session/enrollment/complete', { ticket, code: codeOf(totp.secret) }));

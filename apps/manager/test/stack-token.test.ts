@@ -10,7 +10,12 @@ import { ProjectFixture } from './project-fixture.ts';
 const fixture = new ProjectFixture();
 const params = { stack: 'shop' };
 const SOURCE = 'services: {web: {image: app}}';
-const REFS: Readonly<Record<string, string>> = { ...params, service: 'shop_web', node: 'one', project: 'default' };
+const REFS: Readonly<Record<string, string>> = {
+  ...params,
+  service: 'shop_web',
+  node: 'one',
+  project: 'default',
+};
 const fill = (path: string): string => path.replaceAll(/:(\w+)/g, (_, name: string) => REFS[name] ?? 'x');
 const services = (): string[] =>
   fixture.cluster.store
@@ -36,8 +41,13 @@ test('is denied every endpoint that does not build, deploy or watch', async () =
   for (const [name, { access, method, path, example }] of Object.entries<Endpoint>(ENDPOINTS)) {
     const request = { headers, body: method === 'GET' ? undefined : example };
     const response =
-      access === 'public' ? undefined : await fixture.follower.request(method, `/api/v1${fill(path)}`, request);
-    if (response !== undefined && !(response.status === 403 && response.text.includes('limited to deploying'))) {
+      access === 'public'
+        ? undefined
+        : await fixture.follower.request(method, `/api/v1${fill(path)}`, request);
+    if (
+      response !== undefined &&
+      !(response.status === 403 && response.text.includes('limited to deploying'))
+    ) {
       admitted.push(name);
     }
   }
@@ -63,14 +73,16 @@ test('opens only the WebSocket for logs', async () => {
   expect(opened).toEqual(['logs']);
 });
 
-test.each(['', 'services: {}', 'services:\nnetworks: {a: {}}', 'services: {web: {image: app, profiles: [off]}}'])(
-  'cannot remove the stack by deploying %j',
-  async (source) => {
-    await ci.call('deployStack', { params, body: { source: SOURCE } });
-    await expect(ci.call('deployStack', { params, body: { source, prune: true } })).rejects.toThrow();
-    expect(services()).toContain('shop_web');
-  },
-);
+test.each([
+  '',
+  'services: {}',
+  'services:\nnetworks: {a: {}}',
+  'services: {web: {image: app, profiles: [off]}}',
+])('cannot remove the stack by deploying %j', async (source) => {
+  await ci.call('deployStack', { params, body: { source: SOURCE } });
+  await expect(ci.call('deployStack', { params, body: { source, prune: true } })).rejects.toThrow();
+  expect(services()).toContain('shop_web');
+});
 
 test('its client certificate has no permission for the Docker API to read the cluster or remove services', async () => {
   await fixture.root().call('patchDockerListener', { body: { isEnabled: true } });

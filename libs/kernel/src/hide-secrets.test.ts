@@ -68,7 +68,11 @@ test.each<[string, unknown, unknown]>([
   ['task.container.env', ['TZ=UTC', 'TLS_KEY=a\nb', 'U=a://b:c@d'], ['TZ=UTC', 'TLS_KEY=*', 'U=a://b:*@d']],
   ['task.container.args', ['--password', 'a', '--token=b', 'c'], ['--password', '*', '--token=*', 'c']],
   ['labels.api.token', 'a', '*'],
-  ['task', { logDriver: { options: { 'splunk-token': 'a' } } }, { logDriver: { options: { 'splunk-token': '*' } } }],
+  [
+    'task',
+    { logDriver: { options: { 'splunk-token': 'a' } } },
+    { logDriver: { options: { 'splunk-token': '*' } } },
+  ],
   ['task.container.secrets', [{ secretName: 'db' }], [{ secretName: 'db' }]],
 ])('hides the secrets in the field %s', (path, value, expected) => {
   expect(shown(hideSecretsInField(path, value))).toBe(shown(expected));

@@ -7,7 +7,8 @@ const SECRET_NAME = /pass(?!through)|pwd|secret|token|key(?!cloak)|credential|pr
 const NO_SECRET = /^["']?(?:\$\{\w+(?::?\?[^}]*)?\}|<skep:masked>)?["']?$/;
 const URL_PASSWORD = /(:\/\/[^/\s:]*:)([^/\s]+)@/g;
 /** `NAME=`, `name = `, `name: `, `--name ` or `${NAME:-`. A host in a URL is not a name. */
-const ASSIGNMENT = /(?<![\w./@-])(?:([\w.-]+)["']?(?: ?= ?|:(?:\s+|$|-|(?=")))|(--[\w.-]+)(?:\s+|",\s*)(?!"?-))/g;
+const ASSIGNMENT =
+  /(?<![\w./@-])(?:([\w.-]+)["']?(?: ?= ?|:(?:\s+|$|-|(?=")))|(--[\w.-]+)(?:\s+|",\s*)(?!"?-))/g;
 
 const isSecretName = (name: string): boolean => SECRET_NAME.test(name) && !/[_-]file$/i.test(name);
 const indentOf = (line: string): number => line.search(/\S|$/);

@@ -169,7 +169,9 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
   await call('DELETE', '/session', undefined, { cookie })
     .then(async (ended) => parseHostResponse(ended.statusCode, await ended.body.text()))
     .catch((error: unknown) => {
-      note(`warning: the temporary session of this login stays open until it expires: ${errorMessage(error)}`);
+      note(
+        `warning: the temporary session of this login stays open until it expires: ${errorMessage(error)}`,
+      );
     });
   const token = stringAt(parseHostResponse(created.statusCode, response), 'token');
   if (token === undefined) {

@@ -9,7 +9,14 @@ import { SwarmError } from '@skep/kernel';
 import { readContexts, writeContexts } from '../connection/contexts.ts';
 import { fakeManager } from '../testing/fake-manager.ts';
 
-const ME = { principal: 'user:ada', name: 'cli on a', role: 'viewer', via: 'token', tokenId: 't1', permissions: [] };
+const ME = {
+  principal: 'user:ada',
+  name: 'cli on a',
+  role: 'viewer',
+  via: 'token',
+  tokenId: 't1',
+  permissions: [],
+};
 
 async function logOut(me: object, removal: object) {
   const directory = mkdtempSync(join(tmpdir(), 'skep-logout-'));
@@ -24,7 +31,11 @@ async function logOut(me: object, removal: object) {
 }
 
 test('revokes the token, and removes the context', async () => {
-  expect(await logOut(ME, { rev: 1 })).toMatchObject({ exitCode: 0, writes: ['DELETE /tokens/t1'], current: 'default' });
+  expect(await logOut(ME, { rev: 1 })).toMatchObject({
+    exitCode: 0,
+    writes: ['DELETE /tokens/t1'],
+    current: 'default',
+  });
 });
 
 test('fails and keeps the context if the token was not revoked', async () => {

@@ -38,7 +38,10 @@ async function logOut(selected: string | undefined): Promise<void> {
 }
 
 async function revokeToken({ host, token, caPem }: Context): Promise<void> {
-  const { client } = connect({ ...parseHost(host), ...defined<Omit<Context, 'host' | 'project'>>({ token, caPem }) });
+  const { client } = connect({
+    ...parseHost(host),
+    ...defined<Omit<Context, 'host' | 'project'>>({ token, caPem }),
+  });
   const { name, tokenId = name } = await client.call('getMe', {});
   await client.call('removeToken', { params: { token: tokenId } });
 }

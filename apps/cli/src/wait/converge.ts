@@ -289,7 +289,8 @@ class ServiceWaiter {
       ({ status, desiredState }) => status.state === 'running' && desiredState !== 'running',
     );
     const down = isStopping
-      ? ((await client.call('listNodes', { query: { state: 'down' }, headers }).catch(ignoreDenied))?.items ?? [])
+      ? ((await client.call('listNodes', { query: { state: 'down' }, headers }).catch(ignoreDenied))?.items ??
+        [])
       : [];
     const nowMs = Date.now();
     const downNodeIds = new Set(down.map((node) => node.id));

@@ -78,7 +78,9 @@ async function downNodeNames(
   tasks: readonly Task[],
 ): Promise<ReadonlyMap<string, string>> {
   const pages = await Promise.all(
-    (['down', 'disconnected'] as const).map((state) => client.call('listNodes', { query: { state } }).catch(ignoreDenied)),
+    (['down', 'disconnected'] as const).map((state) =>
+      client.call('listNodes', { query: { state } }).catch(ignoreDenied),
+    ),
   );
   const used = new Set(tasks.map(({ nodeId }) => nodeId));
   return new Map(

@@ -12,7 +12,11 @@ interface ChangeLineProps extends Change {
 /** Shows the old and new value of one field. */
 export function ChangeLine({ path, before, after, isUserDefined = false }: ChangeLineProps) {
   const t = useTranslations('plan');
-  const { label, from, to } = useChangeText()({ path: isUserDefined ? `variables.${path}` : path, before, after });
+  const { label, from, to } = useChangeText()({
+    path: isUserDefined ? `variables.${path}` : path,
+    before,
+    after,
+  });
   return (
     <li className="grid grid-cols-[minmax(96px,30%)_1fr] gap-x-3 py-0.5">
       <span className="min-w-0 break-words text-muted" title={path}>

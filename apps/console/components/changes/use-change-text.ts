@@ -29,7 +29,8 @@ export function useChangeText(): (change: Change) => Record<'label' | 'from' | '
   return ({ path, before, after }) => {
     const { removed = before, added = after } = diffSet(path, before, after) ?? {};
     const isUserText = /(?:^|\.)(?:env|labels|variables|command|args)\b/.test(path);
-    const text = (value: unknown) => (isUserText ? String : withNames)(entryText(path, hideSecretsInField(path, value), labels));
+    const text = (value: unknown) =>
+      (isUserText ? String : withNames)(entryText(path, hideSecretsInField(path, value), labels));
     return { label: fieldLabel(path, labels), from: text(removed), to: text(added) };
   };
 }

@@ -122,7 +122,9 @@ function Settings({ sso, hasFailedTest }: { readonly sso: SsoView; readonly hasF
   return (
     <Facts>
       <Fact name={t('status')}>
-        {hasFailedTest ? t('testFailed') : sso.error ?? (sso.checkedAtMs === undefined ? t('pending') : t('healthy'))}
+        {hasFailedTest
+          ? t('testFailed')
+          : (sso.error ?? (sso.checkedAtMs === undefined ? t('pending') : t('healthy')))}
       </Fact>
       <Fact name={t('issuer')}>{list([sso.issuer], '')}</Fact>
       <Fact name={t('clientId')}>{list([sso.clientId], '')}</Fact>

@@ -126,7 +126,10 @@ function CommandLine({ words }: { readonly words: readonly string[] | undefined 
   return words === undefined || words.length === 0 ? (
     <FromImage />
   ) : (
-    <MaskedValue name={t('sections.command')} value={words.map((word) => (/\s/.test(word) ? JSON.stringify(word) : word)).join(' ')} />
+    <MaskedValue
+      name={t('sections.command')}
+      value={words.map((word) => (/\s/.test(word) ? JSON.stringify(word) : word)).join(' ')}
+    />
   );
 }
 

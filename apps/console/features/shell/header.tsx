@@ -175,11 +175,20 @@ function UserMenu() {
 }
 
 /** It is not a dialog, because the code of a dialog cannot load while the manager is unreachable. */
-function SignOutFailure({ onRetry, onClose }: { readonly onRetry: () => void; readonly onClose: () => void }) {
+function SignOutFailure({
+  onRetry,
+  onClose,
+}: {
+  readonly onRetry: () => void;
+  readonly onClose: () => void;
+}) {
   const t = useTranslations('shell');
   const common = useTranslations('common');
   return (
-    <div role="alert" className="fixed top-14 right-4 z-50 w-80 max-w-[calc(100vw-2rem)] space-y-2 rounded-md border border-bad bg-raised p-3">
+    <div
+      role="alert"
+      className="fixed top-14 right-4 z-50 w-80 max-w-[calc(100vw-2rem)] space-y-2 rounded-md border border-bad bg-raised p-3"
+    >
       <p>{t('signOutFailed')}</p>
       <div className="flex justify-end gap-2">
         <Button onClick={onClose}>{common('cancel')}</Button>

@@ -4,8 +4,8 @@ import { ownValue } from '@skep/kernel/json';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { hideSecrets } from '@skep/kernel/hide-secrets';
 import type { StackSourceView } from '@skep/contract';
+import { hideSecrets } from '@skep/kernel/hide-secrets';
 
 import { call } from '../../api/call.ts';
 import { currentData, useQuery } from '../../api/use-request.ts';

@@ -13,7 +13,10 @@ const sourceOf = (password: string): string => `services:
 test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
   for (const password of ['hunter1', 'hunter2']) {
-    await manager.admin.call('deployStack', { params: { stack: 'shop' }, body: { source: sourceOf(password) } });
+    await manager.admin.call('deployStack', {
+      params: { stack: 'shop' },
+      body: { source: sourceOf(password) },
+    });
   }
 });
 
@@ -23,7 +26,10 @@ for (const url of ['/service?name=shop_web&tab=yaml', '/stack?name=shop&tab=sour
     const main = page.getByRole('main');
     await expect(main).toContainText('postgres://app:••••••••@db/app');
     await expect(main).not.toContainText('hunter');
-    await main.getByRole('button', { name: /^Show values/ }).first().click();
+    await main
+      .getByRole('button', { name: /^Show values/ })
+      .first()
+      .click();
     await expect(main).toContainText('hunter2');
   });
 }

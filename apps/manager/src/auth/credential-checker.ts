@@ -27,7 +27,7 @@ export class CredentialChecker {
   /**
    * Returns the user of a correct password, and audits a failure as `action`.
    * @throws SwarmError `unauthenticated`, with the same message for an unknown name and a wrong password;
-   * `permission_denied` if the password is not accepted from the internet; `resource_exhausted`.
+   * `failed_precondition` if the password is not accepted from the internet; `resource_exhausted`.
    */
   async checkPassword(
     { username, password }: { readonly username: string; readonly password: string },
@@ -46,7 +46,7 @@ export class CredentialChecker {
       const reason = 'correct password from a public address, without a second factor';
       this.failures.recordFailedAuthentication(context, { action, user }, reason);
       throw new SwarmError(
-        'permission_denied',
+        'failed_precondition',
         `an administrator needs a second factor to sign in from a public address; to set one up, run "swarm user update --link ${user.name}" as root on a manager, and open the link`,
       );
     }

@@ -79,7 +79,10 @@ export class SessionService {
       }),
       (tx) => {
         const current = tx.get('user', user.id) ?? user;
-        if (mustEnroll(tx, current, context.publicAddress) || (current.secondFactor !== undefined && method === undefined)) {
+        if (
+          mustEnroll(tx, current, context.publicAddress) ||
+          (current.secondFactor !== undefined && method === undefined)
+        ) {
           throw secondFactorNeeded(current);
         }
         removeExpiredSessions(tx);

@@ -188,7 +188,11 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
   #admit(principal: Principal, request: ScopeRequest, path: string): Admission | SwarmError {
     try {
       const admitted = this.controlPlane.view((tx) => admit(tx, principal, request, IGNORE_EXPIRY));
-      assertAllowedForStack(principal, this.controlPlane.view((tx) => grantsOf(tx, principal)), path);
+      assertAllowedForStack(
+        principal,
+        this.controlPlane.view((tx) => grantsOf(tx, principal)),
+        path,
+      );
       this.sockets.assertCapacity(principal);
       return admitted;
     } catch (error: unknown) {

@@ -115,7 +115,8 @@ export const accessEndpoints = {
     method: 'DELETE',
     path: '/users/:user/sessions',
     tag: 'access',
-    summary: 'Revoke the sessions, API tokens and client certificates of a user, except the one that sends the request',
+    summary:
+      'Revoke the sessions, API tokens and client certificates of a user, except the one that sends the request',
     access: 'user.write',
     scope: 'cluster',
     params: z.strictObject({ user: Ref }),

@@ -7,7 +7,9 @@ import { ssoAccessError } from './sso-users.ts';
 
 const issuer = 'https://id.test';
 const VERIFIED_AT_MS = 1_800_000_000_000;
-const tx = { cluster: () => ({ sso: { issuer, checkIntervalMs: 10_000, gracePeriodMs: 60_000 } }) } as unknown as ReadTx;
+const tx = {
+  cluster: () => ({ sso: { issuer, checkIntervalMs: 10_000, gracePeriodMs: 60_000 } }),
+} as unknown as ReadTx;
 const sso = { issuer, subject: 's', verifiedAtMs: VERIFIED_AT_MS };
 const user = { name: 'ada', sso: { ...sso, encryptedRefreshToken: 't' } } as User;
 

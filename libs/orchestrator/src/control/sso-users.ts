@@ -152,11 +152,7 @@ export interface Confirmation {
   readonly encryptedRefreshToken: string | undefined;
 }
 
-export function confirmed(
-  tx: ReadTx,
-  user: User,
-  confirmation: Confirmation,
-): SsoUser {
+export function confirmed(tx: ReadTx, user: User, confirmation: Confirmation): SsoUser {
   const { identity, verifiedAtMs, encryptedRefreshToken = user.sso?.encryptedRefreshToken } = confirmation;
   const { issuer, subject, email, domain, groups, groupsError } = identity;
   const sso = defined<SsoAccount>({ issuer, subject, email, domain, verifiedAtMs, encryptedRefreshToken });

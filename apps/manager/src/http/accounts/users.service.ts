@@ -128,7 +128,9 @@ export class UsersService {
       (tx) => {
         const user = resolveUser(tx, ref);
         const keptId = caller.principal.sessionId ?? caller.principal.tokenId;
-        revokedTokens = revokeCredentials(tx, user.id, keptId).map(({ name }) => name).sort();
+        revokedTokens = revokeCredentials(tx, user.id, keptId)
+          .map(({ name }) => name)
+          .sort();
         return user;
       },
     );

@@ -6,21 +6,19 @@ import type { RequestOf, ResponseOf, SsoView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
 import { encryptSsoSecret } from '@skep/controlplane/sso';
-import { defined, errorMessage, type Clock, type RandomBytes } from '@skep/kernel';
+import type { RandomBytes } from '@skep/kernel';
 import type { SsoSettings } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { invalidField } from '@skep/orchestrator/control/env';
 import { removeSso, requireSso, setSso } from '@skep/orchestrator/control/sso-settings';
-import { countUnverifiableUsers } from '@skep/orchestrator/control/sso-users';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer } from '../../audit/writer.ts';
 import type { ManagerConfig } from '../../core/config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
+import { CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { CALLBACK_PATH, consoleOriginsOf } from './console-origins.ts';
-import { OidcClient } from './oidc-client.ts';
 import { SsoVerifier } from './sso-verifier.ts';
 
 const targetOf = ({ issuer }: SsoSettings): { kind: string; name: string } => ({ kind: 'sso', name: issuer });
@@ -31,10 +29,8 @@ export class SsoSettingsController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CONFIG) private readonly config: ManagerConfig,
     @Inject(SsoVerifier) private readonly verifier: SsoVerifier,
-    @Inject(OidcClient) private readonly client: OidcClient,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(AuditLog) private readonly auditLog: AuditLog,
-    @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
   ) {}
 
@@ -75,28 +71,9 @@ export class SsoSettingsController {
   @Handles('testSso')
   async test(@From() caller: Caller): Promise<ResponseOf<'testSso'>> {
     const sso = this.controlPlane.view(requireSso);
-    const scopes = await this.#test(sso);
+    const scopes = await this.verifier.test(sso);
     await this.auditLog.record(caller, { action: 'sso.test', target: targetOf(sso), outcome: 'ok' });
     return { scopes: [...scopes] };
-  }
-
-  async #test(sso: SsoSettings): Promise<readonly string[]> {
-    try {
-      const scopes = await this.client.probe(sso);
-      await this.client.assertClientAccepted(sso);
-      this.verifier.loop.current?.onTested(sso, undefined);
-      return scopes;
-    } catch (error) {
-      this.verifier.loop.current?.onTested(sso, errorMessage(error));
-      throw error;
-    }
-  }
-
-  #refreshTokenError(): string | undefined {
-    const count = this.controlPlane.view((tx) => countUnverifiableUsers(tx, this.clock.nowMs()));
-    return count === 0
-      ? undefined
-      : `the provider issued no refresh token (affected users: ${String(count)}), so they must sign in again after each check interval; allow the scope offline_access at the provider, or enable the consent prompt`;
   }
 
   #toView(sso: SsoSettings): SsoView {
@@ -104,8 +81,7 @@ export class SsoSettingsController {
     const origins = this.controlPlane.view((tx) => consoleOriginsOf(tx, sso, this.config));
     return {
       ...options,
-      ...defined<Pick<SsoView, 'error'>>({ error: this.#refreshTokenError() }),
-      ...this.verifier.loop.current?.status,
+      ...this.verifier.status(),
       hasClientSecret: encryptedClientSecret !== undefined,
       redirectUris: origins.map((origin) => origin + CALLBACK_PATH),
     };

@@ -182,7 +182,12 @@ class SsoController implements Controller {
 
   async #applyPolicy(): Promise<void> {
     for (const user of this.#users()) {
-      if (!isDeepEqual(this.#ports.view((tx) => withSsoPolicy(tx, user)), user)) {
+      if (
+        !isDeepEqual(
+          this.#ports.view((tx) => withSsoPolicy(tx, user)),
+          user,
+        )
+      ) {
         await this.#update(user.id, withSsoPolicy);
       }
     }
