@@ -7,7 +7,7 @@ import { isCancel, password as promptPassword, text as promptText } from '@clack
 
 import { parseStack } from '@skep/compose';
 import { removeTreeSync } from '@skep/io/fs';
-import { SwarmError, isSwarmError } from '@skep/kernel';
+import { SwarmError } from '@skep/kernel';
 import {
   DOMAIN_VARIABLE,
   UNCHANGED_SECRET,
@@ -94,13 +94,8 @@ async function keptSecrets(
   if (generated.length === 0) {
     return {};
   }
-  const ifDenied = (error: unknown): undefined => {
-    if (!isSwarmError(error, 'permission_denied')) {
-      throw error;
-    }
-  };
-  const copies = (await readPlacements(client).catch(ifDenied))?.items;
-  const secrets = await client.call('listSecrets', { query: { stack } }).catch(ifDenied);
+  const copies = (await readPlacements(client).catch(ignoreDenied))?.items;
+  const secrets = await client.call('listSecrets', { query: { stack } }).catch(ignoreDenied);
   const hasSecrets = (secrets?.items.length ?? 0) > 0;
   const { keepsSecrets, lockedVolumes } = earlierData(stack, { copies, hasSecrets });
   if (lockedVolumes.length > 0) {
