@@ -44,7 +44,7 @@ const AUDITED = [
 ];
 /** The audit log omits these fields, and shows nothing inside the others. */
 const OMITTED =
-  /^(?:id|version|createdAtMs|updatedAtMs|changedFrom|signedInAtMs|deployedAtMs|deployedBy|copies|releases|admissions)\b/;
+  /^(?:id|version|createdAtMs|updatedAtMs|changedFrom|signedInAtMs|mayEnrollUntilMs|deployedAtMs|deployedBy|copies|releases|admissions)\b/;
 const EXPANDED =
   /^(?:spec|sso|failover|logDriver|logRetention|alertThresholds|systemReserved|proxy|dockerListener|silences|heartbeat|audit|git|credentials|bindings|shares|quota|vault|bundle)\./;
 const OPAQUE = /^(audit\.destinations|git\.(?!previews|owner)\w+|git\.previews\.(?!seed|forge|owner)\w+)\..*/;
