@@ -55,6 +55,7 @@ test('the scrubbed rows of MariaDB arrive in a new volume, without the original 
   const output = execFileSync('unshare', ['--mount', '--net', '--pid', '--kill-child', 'sh', '-c', enter], {
     cwd: root,
     encoding: 'utf8',
+    stdio: 'pipe',
     timeout: 180_000,
   });
   expect(output).toBe('the original has the address\nx@example.com\n0\n');

@@ -127,6 +127,21 @@ test('a preview gets its own names, hosts and variables, and none of the feature
   ]);
 });
 
+test('a service can stay out of previews, with its sidecar, and no other one waits for it', async () => {
+  const services = {
+    web: { image: 'web:2', depends_on: ['mailer', 'db'] },
+    db: { image: 'db:1' },
+    mailer: { image: 'mailer:1', volumes: ['/var/spool:/spool'], 'x-skep': { 'skip-previews': true } },
+    vpn: { image: 'vpn:1', network_mode: 'service:mailer' },
+  };
+  expect((await push({ services })).error).toBeUndefined();
+  const names = view()
+    .list('service')
+    .map(({ spec }) => spec.name);
+  expect(names.filter((name) => name.startsWith(NAME)).sort()).toEqual([`${NAME}_db`, `${NAME}_web`]);
+  expect(startAfterOf(fixture.service(`${NAME}_web`).spec.labels)).toMatchObject([{ service: `${NAME}_db` }]);
+});
+
 test('a port with a host address never gets the domain', async () => {
   const admin = { image: 'admin:1', ports: ['127.0.0.1:8080:8080'] };
   expect((await push({ services: { admin } })).url).toBeUndefined();
@@ -153,21 +168,6 @@ test('previews have a generated password until they are made public, also while 
   const second = await password();
   expect(second).not.toBe(first);
   await vi.waitFor(() => expect(users()).toBe(second), WAIT);
-});
-
-test('a service can stay out of previews, with its sidecar, and no other one waits for it', async () => {
-  const services = {
-    web: { image: 'web:2', depends_on: ['mailer', 'db'] },
-    db: { image: 'db:1' },
-    mailer: { image: 'mailer:1', volumes: ['/var/spool:/spool'], 'x-skep': { 'skip-previews': true } },
-    vpn: { image: 'vpn:1', network_mode: 'service:mailer' },
-  };
-  expect((await push({ services })).error).toBeUndefined();
-  const names = view()
-    .list('service')
-    .map(({ spec }) => spec.name);
-  expect(names.filter((name) => name.startsWith(NAME)).sort()).toEqual([`${NAME}_db`, `${NAME}_web`]);
-  expect(startAfterOf(fixture.service(`${NAME}_web`).spec.labels)).toMatchObject([{ service: `${NAME}_db` }]);
 });
 
 const external = (name: string): object =>
