@@ -2,6 +2,8 @@
 export const healthEn = {
   problems: {
     'service.unpublished': 'A port is not published, because no port or ingress address is free.',
+    'service.excludedNode':
+      'Tasks run on a node that no longer satisfies {constraint}, and cannot restart there: {tasks}.',
     'check.failed': 'The check “{check}” could not run: {error}',
     'cluster.notLeader':
       'Usage, traffic, autoscaling and notifications are not checked: the leader runs an older version or did not respond.',
@@ -37,6 +39,8 @@ export const healthEn = {
   },
   next: {
     'service.unpublished': 'Publish a fixed port, or remove unused services.',
+    'service.excludedNode':
+      'Correct the node or the constraints of {self}, or make another node satisfy them. Move local volumes with their tasks. To stop the tasks, drain the node.',
     'check.failed': 'Report this as a bug. No alert resolves while it lasts.',
     'cluster.notLeader': 'Upgrade all managers, or try again.',
     'cluster.unprobed': 'Wait for the next probe, or upgrade these nodes.',

@@ -2,6 +2,8 @@
 export const healthFr = {
   problems: {
     'service.unpublished': 'Un port n’est pas publié, car aucun port ou aucune adresse ingress n’est libre.',
+    'service.excludedNode':
+      'Des tâches tournent sur un nœud qui ne satisfait plus {constraint}, et ne peuvent pas y redémarrer : {tasks}.',
     'check.failed': 'La vérification « {check} » n’a pas pu s’exécuter : {error}',
     'cluster.notLeader':
       'L’utilisation, le trafic, l’autoscaling et les notifications ne sont pas vérifiés : le leader a une version plus ancienne ou n’a pas répondu.',
@@ -39,6 +41,8 @@ export const healthFr = {
   },
   next: {
     'service.unpublished': 'Publiez un port fixe, ou supprimez des services inutilisés.',
+    'service.excludedNode':
+      'Corrigez le nœud ou les contraintes de {self}, ou rendez un autre nœud éligible. Déplacez les volumes locaux avec leurs tâches. Pour arrêter les tâches, drainez le nœud.',
     'check.failed': 'Signalez ce bug. Aucune alerte n’est résolue tant qu’il persiste.',
     'cluster.notLeader': 'Mettez à niveau tous les managers, ou réessayez.',
     'cluster.unprobed': 'Attendez la prochaine sonde, ou mettez ces nœuds à niveau.',

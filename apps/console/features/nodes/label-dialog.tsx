@@ -47,7 +47,7 @@ export function LabelDialog({ node, change, action, onClose }: LabelDialogProps)
       <Services
         title={t('evicted')}
         services={evicted}
-        outcomeOf={({ isGlobal, hasOthers }) => (isGlobal ? 'stops' : hasOthers ? 'moves' : 'strands')}
+        outcomeOf={({ isGlobal, hasOthers }) => (hasOthers ? (isGlobal ? 'stops' : 'moves') : 'strands')}
       />
       <Services title={t('admitted')} services={admitted} outcomeOf={() => 'starts'} />
     </ActionDialog>

@@ -12,7 +12,7 @@ export interface AffectedService {
   readonly tasks: number;
   /** A global service's task starts or stops on this node and is not rescheduled. */
   readonly isGlobal: boolean;
-  /** Whether another schedulable node matches. If not, evicted tasks stay pending. */
+  /** Whether another schedulable node matches. If not, the tasks keep running on this one. */
   readonly hasOthers: boolean;
 }
 

@@ -333,7 +333,7 @@ test('warns before a label removal that evicts tasks, and applies other label ch
   await page.getByRole('button', { name: 'Remove label zone' }).click();
   const dialog = page.getByRole('dialog');
   await expect(dialog.getByRole('listitem').filter({ hasText: 'western' })).toContainText(
-    '1 task stops and stays pending: no other suitable node',
+    '1 task keeps running, but cannot restart: no other suitable node',
   );
   expect(label('zone')()).toBe('west');
   await dialog.getByRole('button', { name: 'Change labels' }).click();

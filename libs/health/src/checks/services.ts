@@ -15,6 +15,7 @@ import type { CheckResult, ClusterState, ServiceState } from '../check.ts';
 import type { AlertPolicy, Finding } from '../finding.ts';
 import { serviceSubject } from '../subjects.ts';
 import { MINUTE_MS } from '../time.ts';
+import { excludedNodeFindings } from './excluded-nodes.ts';
 
 /** The orchestrator restarts and reschedules tasks. An alert fires only if that does not fix the service in time. */
 const HOLD_MS: Readonly<Record<string, number>> = {
@@ -39,7 +40,7 @@ const EVENTS: ReadonlySet<string> = new Set([
   'service.runMissed',
 ]);
 
-export function checkServices({ services, nodeOf, nowMs }: ClusterState): CheckResult {
+export function checkServices({ services, nodeOf, nowMs, tx }: ClusterState): CheckResult {
   const unhealthy = services.filter(
     ({ summary: { state } }) => state.family !== 'ok' && state.family !== 'off',
   );
@@ -49,6 +50,7 @@ export function checkServices({ services, nodeOf, nowMs }: ClusterState): CheckR
     findings: [
       ...unhealthy.flatMap((each) => taskFindings(each, nodeOf)),
       ...unpublished.flatMap((each) => endpointFindings(each, nowMs)),
+      ...services.flatMap((each) => excludedNodeFindings(each, tx)),
     ],
     unsettled: [
       ...unhealthy.filter(isUnsettled).map(({ service }) => `service:${service.id}`),

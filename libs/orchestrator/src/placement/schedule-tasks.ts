@@ -1,5 +1,13 @@
 import { isDeepEqual, defined } from '@skep/kernel';
-import { serviceOfTask, isSidecar, type Service, type Task, type TaskReason, type Volume } from '@skep/model';
+import {
+  serviceOfTask,
+  isServingTask,
+  isSidecar,
+  type Service,
+  type Task,
+  type TaskReason,
+  type Volume,
+} from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { placementGate } from '../failover/start-gates.ts';
@@ -186,12 +194,18 @@ function scheduleWithVolumes(tx: WriteTx, context: PlaceContext, task: Task): bo
   const effectiveDemand = isReplacement
     ? { ...demand, maxReplicasPerNode: demand.maxReplicasPerNode + 1 }
     : demand;
-  const first = placeWithVolumes({ ...context, demand: effectiveDemand }, task);
+  // A task that still serves with its data is not traded for one without.
+  const isHandover =
+    task.generation !== undefined &&
+    task.jobIteration === undefined &&
+    tx.tasksBySlot(task.serviceId, task.slot).some(isServingTask);
+  const effective = { ...context, demand: effectiveDemand, ...(isHandover ? { canFailOver: false } : {}) };
+  const first = placeWithVolumes(effective, task);
   const restartsOn = first.explanation?.reason.code === 'sched.disk' ? restartNodeOf(tx, task) : undefined;
   const { abandoned = [], ...result } =
     restartsOn === undefined
       ? first
-      : placeWithVolumes({ ...context, demand: { ...effectiveDemand, restartsOn } }, task);
+      : placeWithVolumes({ ...effective, demand: { ...effectiveDemand, restartsOn } }, task);
   index.write(tx);
   writeResult(tx, result);
   for (const { nodeId } of result.placed) {
@@ -270,12 +284,13 @@ function withRestarts(
   ];
 }
 
-/** Returns the running task alongside which `task` starts in its slot. */
+/** Returns the running task alongside which `task` starts in its slot. One of an earlier generation is leaving its node. */
 function predecessorOf(tx: WriteTx, task: Task | undefined): Task | undefined {
   return task === undefined || (task.desiredState === 'ready' && stopsFirst(tx, task.serviceId))
     ? undefined
     : tx
         .tasksBySlot(task.serviceId, task.slot)
+        .filter(({ generation = 0 }) => generation >= (task.generation ?? 0))
         .find((other) => other.id !== task.id && isActive(other) && isRunning(other));
 }
 

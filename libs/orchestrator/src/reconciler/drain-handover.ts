@@ -1,11 +1,13 @@
-import { CRASH_LOOP_COUNT_MIN, hasExited, type Task } from '@skep/model';
+import { CRASH_LOOP_COUNT_MIN, hasExited, type Service, type Task } from '@skep/model';
 
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { isReplaceable } from '../tasks/restart-policy.ts';
-import { isRunning, isActive, type Slot } from '../tasks/slot.ts';
+import { isActive, isAlive, isAvailable, isNodeReachable, isRunning, type Slot } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { isQueuedRetry } from './retry-queue.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
-import { isLastGoodTask, isUpToDate } from './task-fitness.ts';
+import { isReadyToStart, keptTasks } from './slot-revisions.ts';
+import { evictionCauseOf, isExcluded, isLastGoodTask, isUpToDate } from './task-fitness.ts';
 import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 /** How long a drain or a move waits for a replacement to run, in addition to the start period of its health check. */
@@ -14,47 +16,119 @@ const HANDOVER_TIMEOUT_MS = 300_000;
 /** The scheduler's decision on a pending task does not trigger a reconcile pass, so it is polled. */
 const POLL_MS = 500;
 
+/** A prepared replacement can wait for another slot or service, whose changes do not trigger a pass. */
+const BLOCKER_POLL_MS = 2_000;
+
+/** A task that must leave its node, and keeps serving while its replacement is prepared. */
 export interface Handover {
   readonly serving: Task;
-  readonly replacement: Task | undefined;
+  /** The slot has no replacement yet, and none has exhausted the restart policy. */
+  readonly needsReplacement: boolean;
   /** The replacement is of the last good revision. */
   readonly isLastGood: boolean;
+  /** The replacement may run before the serving task has stopped. */
+  readonly mayOverlap: boolean;
 }
 
-/**
- * Returns the task that keeps serving on a drained node until its replacement runs (update order `start-first`). A
- * drain must finish, so the task is stopped when the replacement is unschedulable, keeps failing or times out.
- */
+/** The tasks of a slot besides the one that leaves. */
+interface Successors {
+  readonly others: readonly Task[];
+  /** Those of the revision that the replacement must have. */
+  readonly replacements: readonly Task[];
+  readonly fallback: Service | undefined;
+  readonly needsReplacement: boolean;
+}
+
+/** Returns the handover of a slot whose node is drained or no longer matches the constraints. Without one, the task is evicted. */
 export function handoverOf(slot: Slot, input: ReconcileInput, plan: TaskPlan): Handover | undefined {
-  const { service } = input;
-  const active = slot.tasks.filter(isActive);
-  const serving = active.find((task) => isRunning(task) && isOnDrainedNode(task, input));
+  const running = slot.tasks.filter((task) => isActive(task) && isRunning(task));
+  const excluded =
+    input.service.spec.mode.type === 'replicated'
+      ? running.findLast((task) => isExcluded(task, input) && evictionCauseOf(task, input) !== undefined)
+      : undefined;
+  const serving = excluded ?? running.find((task) => isOnDrainedNode(task, input));
   if (serving === undefined) {
     return undefined;
   }
+  const successors = successorsOf(slot, serving, input);
+  const { others, fallback, needsReplacement } = successors;
+  const mayOverlap =
+    excluded === undefined ||
+    [input.service, fallback ?? input.service].every((each) => rolloutPolicy(each).order === 'start-first');
+  const isAwaited =
+    excluded === undefined
+      ? drainWaits(serving, successors, input, plan)
+      : !hasTakenOver(others, mayOverlap, input, plan);
+  return isAwaited
+    ? { serving, needsReplacement, isLastGood: fallback !== undefined, mayOverlap }
+    : undefined;
+}
+
+function successorsOf(slot: Slot, serving: Task, input: ReconcileInput): Successors {
+  const { service } = input;
   const fallback = hasReleaseFailed(service) || !isUpToDate(serving, input) ? fallbackOf(service) : undefined;
   const isOfRevision = (task: Task): boolean =>
     fallback === undefined ? isTaskCurrent(service, task) : isLastGoodTask(service, task);
-  const others = active.filter((task) => task !== serving);
-  const [replacement, surplus] = others.filter(isOfRevision);
+  const others = slot.tasks.filter((task) => isActive(task) && task !== serving);
+  const replacements = others.filter(isOfRevision);
+  const [latest = serving] = slot.tasks;
+  const needsReplacement = replacements.length === 0 && !(hasExited(latest) && isOfRevision(latest));
+  return { others, replacements, fallback, needsReplacement };
+}
+
+/**
+ * Whether a task keeps serving on a drained node until its replacement runs (update order `start-first`). A drain must
+ * finish, so the task is stopped when the replacement is unschedulable, keeps failing or times out.
+ */
+function drainWaits(serving: Task, successors: Successors, input: ReconcileInput, plan: TaskPlan): boolean {
+  const { service } = input;
+  const { others, replacements, fallback, needsReplacement } = successors;
+  const [replacement, surplus] = replacements;
   // A release that has not started in this slot may continue to try during the handover.
   const mayContinue = (task: Task): boolean =>
     fallback !== undefined &&
     !isRunning(task) &&
     (rolloutPolicy(service).order === 'start-first' || task.status.state !== 'ready');
-  if (
-    !startsFirst(serving, { ...input, service: fallback ?? service }) ||
-    surplus !== undefined ||
-    !others.every((task) => isOfRevision(task) || mayContinue(task))
-  ) {
-    return undefined;
-  }
-  const [latest = serving] = slot.tasks;
-  const isAwaited =
-    replacement === undefined
-      ? !(hasExited(latest) && isOfRevision(latest))
-      : isProgressing(replacement, input, plan);
-  return isAwaited ? { serving, replacement, isLastGood: fallback !== undefined } : undefined;
+  return (
+    startsFirst(serving, { ...input, service: fallback ?? service }) &&
+    surplus === undefined &&
+    others.every((task) => task === replacement || mayContinue(task)) &&
+    (replacement === undefined ? needsReplacement : isProgressing(replacement, input, plan))
+  );
+}
+
+/**
+ * Whether an excluded task can stop. As in an update, its replacement must have run for the monitor period, or be
+ * prepared if the two must not overlap. There is no timeout, because nobody has asked to stop the task.
+ */
+function hasTakenOver(
+  others: readonly Task[],
+  mayOverlap: boolean,
+  input: ReconcileInput,
+  plan: TaskPlan,
+): boolean {
+  const { service, node, nowMs } = input;
+  const fit = others.filter((task) => isAlive(task) && evictionCauseOf(task, input) === undefined);
+  const { current, outdated } = keptTasks(fit, input);
+  return [current, outdated].some((task) => {
+    if (task === undefined || !isNodeReachable(node(task.nodeId ?? ''))) {
+      return false;
+    }
+    if (isAvailable(task)) {
+      const provenAtMs = (task.startedAtMs ?? 0) + rolloutPolicy(service).monitorNs / 1e6;
+      if (provenAtMs > nowMs) {
+        wakeAt(plan, provenAtMs);
+        // A settled service has no timers for slots whose tasks all run.
+        plan.hasLinkedSlots = true;
+      }
+      return provenAtMs <= nowMs;
+    }
+    if (mayOverlap || task.status.state !== 'ready') {
+      return false;
+    }
+    wakeAt(plan, nowMs + BLOCKER_POLL_MS);
+    return isReadyToStart(task, input) && !isQueuedRetry(task, input);
+  });
 }
 
 /**

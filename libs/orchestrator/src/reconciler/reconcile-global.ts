@@ -7,6 +7,7 @@ import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
 import { rolloutOf } from './rollout.ts';
 import { fillsWithLastGood } from './slot-revisions.ts';
 import { startReadyTasks } from './start-ready.ts';
+import { servesOnMatchingNode } from './task-fitness.ts';
 import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { planUpdate } from './update-plan.ts';
 
@@ -67,8 +68,13 @@ export function canBeUpdated(
 }
 
 /** Reconciles a global service: one task with the current spec on each eligible node. */
-export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readonly Node[] }): TaskPlan {
+export function reconcileGlobal(base: ReconcileInput & { readonly nodes: readonly Node[] }): TaskPlan {
   const plan = emptyPlan();
+  // Only a task on an excluded node needs this result.
+  let isServed: boolean | undefined;
+  const runsOnMatchingNode = (): boolean =>
+    (isServed ??= base.tasks.some((task) => servesOnMatchingNode(task, base)));
+  const input = { ...base, runsOnMatchingNode };
   const occupied: SlotResult[] = [];
   const filled = new Set<string>();
   const slots = slotsByNode(input.tasks);
@@ -94,7 +100,7 @@ export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readon
     lastGood !== undefined &&
     matchesPlacement(node, lastGood.spec.task) &&
     !matchesPlacement(node, input.service.spec.task);
-  if (hasLeavingTasks || input.nodes.some(losesNode)) {
+  if (hasLeavingTasks || isServed === false || input.nodes.some(losesNode)) {
     plan.hasLinkedSlots = true;
   }
   planUpdate(facts, { ...rolloutOf(input, plan), hasLeavingTasks });

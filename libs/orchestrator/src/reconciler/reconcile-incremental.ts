@@ -20,6 +20,7 @@ import { rolloutOf, type Rollout } from './rollout.ts';
 import { progressOf } from './slot-progress.ts';
 import { startedTaskOf } from './start-order.ts';
 import { startReadyTasks } from './start-ready.ts';
+import { isExcluded } from './task-fitness.ts';
 import { emptyPlan, wakeAt, type PendingScaleUp, type IncrementalInput, type TaskPlan } from './task-plan.ts';
 import { advanceRollout, needsAllSlots, planUpdate } from './update-plan.ts';
 
@@ -143,10 +144,12 @@ function reconcileSlotByKey(
   }
   const [slot] = isGlobal ? slotsByNode(tasks) : slotsByNumber(tasks);
   const mayBeQueued = tasks.some(isPreparedRetry) && tasks.some(isServingTask);
-  if (slot === undefined || service.pendingDelete === true || mayBeQueued) {
+  const slotInput = { ...input, tasks };
+  const needsOtherNodes = isGlobal && tasks.some((task) => isExcluded(task, slotInput));
+  if (slot === undefined || service.pendingDelete === true || mayBeQueued || needsOtherNodes) {
     return 'unclear';
   }
-  const { facts, isOccupied } = reconcileSlot(slot, { ...input, tasks }, plan);
+  const { facts, isOccupied } = reconcileSlot(slot, slotInput, plan);
   if (!isOccupied || (isGlobal && !canBeUpdated(slot, input))) {
     return 'unclear';
   }

@@ -15,7 +15,7 @@ import {
   type SlotFacts,
 } from '../tasks/slot.ts';
 import { handoverOf, movingTask, type Handover } from './drain-handover.ts';
-import { keptTasks, nextTasks, type Pair } from './slot-revisions.ts';
+import { keptTasks, nextTasks, wouldStartAlongside, type Pair } from './slot-revisions.ts';
 import { positionOf, replaceEvicted, replaceTerminated } from './successor.ts';
 import { evictionCauseOf, isLastGoodTask, isUpToDate } from './task-fitness.ts';
 import { wakeAt, type NewTask, type ReconcileInput, type TaskPlan } from './task-plan.ts';
@@ -45,19 +45,27 @@ export function reconcileSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan)
   return result;
 }
 
-/** Starts the replacement of a task on a drained node. That task keeps running, and rollouts do not count it. */
+/**
+ * Prepares the replacement of a task that must leave its node. That task keeps running, and rollouts do not count it. If
+ * the two must not overlap, the other tasks of the slot wait for it as for one that is stopping.
+ */
 function handOver(slot: Slot, handover: Handover, input: ReconcileInput, plan: TaskPlan): SlotResult {
-  const { serving, replacement, isLastGood } = handover;
-  const others = { ...slot, tasks: slot.tasks.filter((task) => task !== serving) };
+  const { serving, needsReplacement, isLastGood, mayOverlap } = handover;
+  const withdrawn = slot.tasks.filter(
+    (task) => !mayOverlap && wouldStartAlongside(task, serviceOfTask(input.service, task)),
+  );
+  withdrawn.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
+  const others = { ...slot, tasks: slot.tasks.filter((task) => task !== serving && !withdrawn.includes(task)) };
   const { facts, created: retries } = reconcileTasks(others, input, plan);
-  const first = afterStopping({ ...positionOf(slot), desiredState: 'running', isLastGood }, facts.stopping);
-  const isFirst = replacement === undefined && !retries.some((task) => task.isLastGood === true);
+  const stopping = mayOverlap ? facts.stopping : [...facts.stopping, serving];
+  const first: NewTask = { ...positionOf(slot), desiredState: 'running', isLastGood };
+  const isFirst = needsReplacement && !retries.some((task) => (task.isLastGood === true) === isLastGood);
   const created = [...retries, ...(isFirst ? [first] : [])].map((task) => ({
-    ...task,
+    ...afterStopping(task, stopping),
     generation: (serving.generation ?? 0) + 1,
   }));
   return {
-    facts: { ...facts, slot, ...creationFacts(created), isFinished: false },
+    facts: { ...facts, slot, stopping, ...creationFacts(created), isFinished: false },
     created,
     isOccupied: true,
   };

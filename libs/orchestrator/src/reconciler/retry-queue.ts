@@ -6,13 +6,17 @@ import type { ReconcileInput } from './task-plan.ts';
 
 const queues = new WeakMap<ReconcileInput, ReadonlySet<Task>>();
 
-/** Whether a task follows a failed one, and is prepared to start. */
-export const isPreparedRetry = ({ loop, desiredState, status }: Task): boolean =>
-  loop !== undefined && desiredState === 'ready' && status.state === 'ready';
+/** Whether a task was created outside the batches of a rollout: it follows a failed one, or belongs to a handover. */
+const isUnbatched = ({ loop, generation }: Task): boolean => loop !== undefined || generation !== undefined;
+
+/** Whether a retry, or the replacement in a handover, is prepared to start. */
+export const isPreparedRetry = (task: Task): boolean =>
+  isUnbatched(task) && task.desiredState === 'ready' && task.status.state === 'ready';
 
 /**
  * Whether a retry must wait before its old task is stopped. An update that tolerates failures moves on from a rejected
- * slot, so all slots can become ready together when a missing image appears. `input` must have the tasks of all slots.
+ * slot, so all slots can become ready together when a missing image appears. So can the handovers from one node.
+ * `input` must have the tasks of all slots.
  */
 export function isQueuedRetry(task: Task, input: ReconcileInput): boolean {
   if (!isPreparedRetry(task)) {
@@ -30,7 +34,7 @@ function queuedRetries({ service, tasks }: ReconcileInput): Task[] {
   for (const slot of Map.groupBy(tasks, slotOrNodeOf).values()) {
     const attempts = slot.filter(({ specVersion }) => specVersion === service.specVersion);
     const next = attempts.find((task) => isActive(task) && isAlive(task) && !isServingTask(task));
-    if (next?.loop !== undefined && slot.some(isServingTask)) {
+    if (next !== undefined && isUnbatched(next) && slot.some(isServingTask)) {
       retries.push(next);
     } else if (next !== undefined && attempts.every(({ status }) => status.state !== 'failed')) {
       busy += 1;

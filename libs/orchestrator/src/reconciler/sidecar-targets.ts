@@ -97,19 +97,19 @@ export function sidecarEvictionOf(index: VolumeIndex, target: Task): TaskReason 
   const { tx } = index;
   const isPlaced = (task: Task): boolean =>
     isActive(task) && compareTaskStates(task.status.state, 'assigned') >= 0;
+  let exclusion: TaskReason | undefined;
   for (const task of sidecarTasksOf(tx, target).filter(isPlaced)) {
     const [service, node] = [tx.get('service', task.serviceId), tx.get('node', task.nodeId ?? '')];
     if (service === undefined || node === undefined) {
       continue;
     }
-    const reason = [task.spec, serviceOfTask(service, task).spec.task].some((spec) =>
-      matchesPlacement(node, spec),
-    )
-      ? evictionOf(index, service, task)
-      : unfitReason('constraint', node, service);
+    const reason = evictionOf(index, service, task);
     if (reason !== undefined) {
       return reason;
     }
+    if (![task.spec, serviceOfTask(service, task).spec.task].some((spec) => matchesPlacement(node, spec))) {
+      exclusion ??= unfitReason('constraint', node, service);
+    }
   }
-  return undefined;
+  return exclusion;
 }

@@ -64,7 +64,7 @@ function isSuperseded(task: Task, service: Service): boolean {
 }
 
 /** Whether an unassigned task would start alongside the old one, despite stop-first: the order has changed, or its spec has returned. */
-const wouldStartAlongside = (task: Task, service: Service): boolean =>
+export const wouldStartAlongside = (task: Task, service: Service): boolean =>
   task.desiredState === 'running' &&
   compareTaskStates(task.status.state, 'assigned') < 0 &&
   rolloutPolicy(service).order === 'stop-first';
@@ -80,7 +80,7 @@ function isWithdrawn(task: Task, outdated: Task | undefined, service: Service): 
 }
 
 /** Whether a task's node has prepared it, and only the old task of its slot keeps it from starting. */
-function isReadyToStart(task: Task, { node, hold, nowMs, startBlocker }: ReconcileInput): boolean {
+export function isReadyToStart(task: Task, { node, hold, nowMs, startBlocker }: ReconcileInput): boolean {
   return (
     task.status.state === 'ready' &&
     hold === undefined &&

@@ -1,16 +1,54 @@
-import { compareTaskStates, constraintsOf, type Service, type Task, type TaskReason } from '@skep/model';
+import {
+  compareTaskStates,
+  constraintsOf,
+  serviceOfTask,
+  type Service,
+  type Task,
+  type TaskReason,
+} from '@skep/model';
 
 import { matchesPlacement, unfitCauseOf, type UnfitCause } from '../nodes/node-fitness.ts';
 import { fallbackOf, hasSamePlacement } from '../tasks/good-revision.ts';
-import { isRunning } from '../tasks/slot.ts';
+import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
+import { isActive, isAvailable, isRunning } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import type { ReconcileInput } from './task-plan.ts';
 
 /** Why a task is evicted: a cause on its node, or a reason that concerns a volume. */
 export type Eviction = UnfitCause | TaskReason;
 
-/** Returns why a task must leave its node now. New placement rules do not evict: the rollout replaces such tasks. */
+/** Whether the cause is a constraint of the task, or of one of its sidecars. */
+const isConstraint = (cause: Eviction | undefined): boolean =>
+  typeof cause === 'object' ? cause.code === 'sched.constraint' : cause === 'constraint';
+
+/** Whether a task runs on a node that no longer matches its constraints, and has no other reason to leave. */
+export const isExcluded = (task: Task, input: ReconcileInput): boolean =>
+  isActive(task) && isRunning(task) && isConstraint(leaveCauseOf(task, input));
+
+/**
+ * Returns why a task must leave its node. New placement rules do not evict: the rollout replaces such tasks. An excluded
+ * task stays if nothing can replace it, and otherwise until its replacement is ready; see `handoverOf`.
+ */
 export function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | undefined {
+  const cause = leaveCauseOf(task, input);
+  return isConstraint(cause) && isRunning(task) && isIrreplaceable(task, input) ? undefined : cause;
+}
+
+/** A job would repeat its work on another node. A global service has no replacements, so any task on a matching node counts. */
+function isIrreplaceable(task: Task, { service, runsOnMatchingNode }: ReconcileInput): boolean {
+  if (service.spec.mode.type === 'global') {
+    return runsOnMatchingNode?.() !== true;
+  }
+  return service.spec.mode.type !== 'replicated' || !isReplaceable(serviceOfTask(service, task));
+}
+
+/** Whether a task serves, or has done its work, on a node where it may stay. */
+export const servesOnMatchingNode = (task: Task, input: ReconcileInput): boolean =>
+  ((isActive(task) && isAvailable(task)) ||
+    (hasSucceeded(input.service, task) && isTaskCurrent(input.service, task))) &&
+  leaveCauseOf(task, input) === undefined;
+
+function leaveCauseOf(task: Task, input: ReconcileInput): Eviction | undefined {
   // A sidecar leaves together with its target; see `sidecarEvictionOf`.
   if (task.nodeId === undefined || task.targetTaskId !== undefined) {
     return undefined;
@@ -24,7 +62,13 @@ export function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | u
     cachedUnfitCause(task.nodeId, input) ??
     (input.overNodeLimit?.has(task.id) === true ? 'crowded' : undefined);
   const isDeferred = (cause === 'constraint' || cause === 'crowded') && isDisplaced(task, input);
-  return cause === undefined || isDeferred ? input.eviction?.(task) : cause;
+  return cause === undefined || isDeferred ? input.eviction?.(task) : mostUrgentCause(task, cause, input);
+}
+
+/** A volume takes precedence over a constraint, because it cannot wait for a replacement. */
+function mostUrgentCause(task: Task, cause: UnfitCause, input: ReconcileInput): Eviction {
+  const urgent = cause === 'constraint' ? input.eviction?.(task) : undefined;
+  return urgent === undefined || isConstraint(urgent) ? cause : urgent;
 }
 
 /** Caches the result per node, because many tasks share a node. */

@@ -124,6 +124,8 @@ export interface ReconcileInput {
   readonly node: (id: string) => Node | undefined;
   /** Why a task must stop because of one of its volumes; see `evictionOf`. */
   readonly eviction?: (task: Task) => TaskReason | undefined;
+  /** For a global service: whether one of its tasks serves on a node that matches its constraints. */
+  readonly runsOnMatchingNode?: () => boolean;
   /** Cache of each node's fitness, valid for one pass. */
   readonly fitnessCache?: Map<string, UnfitCause | 'fit'>;
   readonly nowMs: number;

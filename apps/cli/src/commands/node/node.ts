@@ -66,7 +66,8 @@ export function registerNode(program: Command): void {
       .examples(`swarm node ${verb} ${example}`)
       .handle(async ({ connection, args }) => {
         for (const name of args) {
-          await connection.client.call(operation, { params: { node: name } });
+          const { warnings } = await connection.client.call(operation, { params: { node: name } });
+          noteWarnings(warnings);
           print(`${name} ${verb}d`);
         }
         await warnOnEvenManagers(connection);
@@ -125,7 +126,7 @@ function registerUpdate(node: Command): void {
           isDrain: true,
         });
       }
-      await connection.client.call('patchNode', {
+      const { warnings } = await connection.client.call('patchNode', {
         params: { node: name },
         body: defined({
           availability: options.availability,
@@ -133,6 +134,7 @@ function registerUpdate(node: Command): void {
           ...(Object.keys(labels).length === 0 ? {} : { labels }),
         }),
       });
+      noteWarnings(warnings);
       print(name);
     });
 }

@@ -8,6 +8,7 @@ import { NodeSpec, failoverSettingsOf, type Node, type NodeRole } from '@skep/mo
 import { systemReservedOn } from '@skep/model/system-reserved';
 import { assertVersion } from '@skep/orchestrator/control/env';
 import { updateNode } from '@skep/orchestrator/control/node';
+import { exclusionWarnings } from '@skep/orchestrator/control/node-exclusions';
 import { failOverNodes } from '@skep/orchestrator/control/node-failover';
 import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
@@ -196,7 +197,9 @@ export class NodesController {
       );
       rev = result.rev;
     }
-    return { rev, item: this.#get(node.id) };
+    const item = this.#get(node.id);
+    const warnings = this.controlPlane.view((tx) => exclusionWarnings(tx, node, item));
+    return { rev, item, ...(warnings.length === 0 ? {} : { warnings }) };
   }
 
   async #changeRole(node: Node, role: NodeRole, caller: Caller): Promise<number> {

@@ -165,6 +165,16 @@ test('both leave a node that no longer matches the constraints of the sidecar', 
   expect(nodesOf(cluster, app)).not.toContain('n1');
 });
 
+test('both stay on a node that no longer matches the constraints of the sidecar, if no other one does', () => {
+  const { cluster, vpn, app, ids } = start(aSpec('vpn', 1), {
+    placement: { constraints: ['node.labels.a!=b'] },
+  });
+  const before = [ids(vpn), ids(app)];
+  cluster.view.list('node').forEach(({ id }) => cluster.patchNode(id, { labels: { a: 'b' } }));
+  cluster.pass(600_000);
+  expect([vpn, app].map((id) => cluster.running(id).map((task) => task.id))).toEqual(before);
+});
+
 test('a failed release of a sidecar returns to its last good revision, also on a paused node', () => {
   const { cluster, vpn, app, ids, expectPairs } = start(aSpec('vpn', 1));
   const before = ids(vpn);
