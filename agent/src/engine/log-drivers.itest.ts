@@ -275,7 +275,7 @@ test.each([
 });
 
 describe('fluentd', () => {
-  /** 10,000 numbered lines of 8 KB, which exceed the buffer of the blocking mode. */
+  /** 10,000 numbered lines of 8 KB, which exceed the buffer of 64 MiB. */
   const FLOOD = `awk 'BEGIN { for (i = 1; i <= 10000; i++) printf "%-8000d\\n", i }'`;
   const logsOf = (messages: readonly ReceivedLog[]): string[] =>
     messages.map(({ log }) => String(log).trim());
@@ -321,15 +321,16 @@ describe('fluentd', () => {
     await until(() => readdirSync(`${fixture.root}/data/engine/log-queue`).length === 0);
   });
 
-  test('blocks a container while the receiver is absent, and loses nothing', async () => {
+  test('with mode=blocking, blocks a container while the receiver is absent, and loses nothing', async () => {
     const script = `${FLOOD}; ${FLOOD}`;
+    const options = { ...address, mode: 'blocking' };
     const [id, killed] = [
-      await start('fluentd', address, `${script}; cat`, {
+      await start('fluentd', options, `${script}; cat`, {
         name: 'blocked',
         openStdin: true,
         stdinOnce: true,
       }),
-      await start('fluentd', { ...address, tag: 'killed' }, script),
+      await start('fluentd', { ...options, tag: 'killed' }, script),
     ];
     const sizeOf = (each: string): number => statSync(`${rootOf(each)}/output.spool`).size;
     await until(() => Math.min(sizeOf(id), sizeOf(killed)) > 64 * 1024 ** 2, TIMEOUT_MS);
@@ -345,6 +346,18 @@ describe('fluentd', () => {
     await until(() => statSync(`${rootOf(id)}/output.spool`).blocks * 512 < 1024 ** 2);
     // The backpressure has not closed the input.
     expect((await fixture.engine.containers.inspect(id)).state.status).toBe('running');
+  });
+
+  test('by default, an absent receiver blocks nothing, and the node keeps the complete log', async () => {
+    const options = { ...address, 'cache-max-size': '-1' };
+    const id = await start('fluentd', options, `${FLOOD}; ${WAIT_FOR_GO}; echo last`, { name: 'unblocked' });
+    await until(() => problems?.dropping.includes('unblocked') === true, TIMEOUT_MS);
+    touch(await pidOf(id), 'go');
+    await fixture.engine.containers.wait(id);
+    const receiver = await listen('fluentd', port);
+    await until(() => logsOf(receiver.messages()).at(-1) === 'last', TIMEOUT_MS);
+    expect(receiver.messages().length).toBeLessThan(10_000);
+    expect((await fixture.logText(id)).split('\n')).toHaveLength(10_002);
   });
 
   test('with mode=non-blocking, drops and counts the lines beyond the buffer', async () => {

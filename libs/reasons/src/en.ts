@@ -301,7 +301,7 @@ export const en = {
     'node.paused': 'Activate the node when maintenance is finished.',
     'node.logsFailing':
       'Check the log receiver, its address and the free disk space. The node buffers the logs and retries. With mode=blocking, a container blocks when its buffer is full.',
-    'node.logsDropped': 'Check the log receiver, or raise max-buffer-size. The log of swarmd has the counts.',
+    'node.logsDropped': 'Check the log receiver and the disk. The log of swarmd has the counts.',
     'node.addressLost':
       'Restore the address on the host, or set {setting} in the swarmd configuration and restart swarmd.',
     'node.encryptionFailed':

@@ -313,7 +313,7 @@ export const fr: Texts = {
     'node.logsFailing':
       'Vérifiez le collecteur de logs, son adresse et l’espace disque libre. Le nœud garde les logs en tampon et réessaie. Avec mode=blocking, un conteneur se bloque quand son tampon est plein.',
     'node.logsDropped':
-      'Vérifiez le collecteur de logs, ou augmentez max-buffer-size. Le log de swarmd indique les quantités.',
+      'Vérifiez le collecteur de logs et le disque. Le log de swarmd indique les quantités.',
     'node.addressLost':
       'Rétablissez l’adresse sur l’hôte, ou définissez {setting} dans la configuration de swarmd et redémarrez-le.',
     'node.encryptionFailed':

@@ -12,11 +12,13 @@ import { SpoolConsumer, type LogSink } from './spool-consumer.ts';
 
 /** The interval of reads while a container writes. An idle container is watched with inotify instead. */
 const TICK_MS = 50;
-/** The backlog at which a container blocks. The larger one lets a container outlast an outage of its receiver. */
+/** The backlog at which a container blocks, or lines are dropped. The larger one lets a container outlast an outage of its receiver. */
 const BACKLOG_BYTES_MAX = { store: 8 * 1024 ** 2, receiver: 64 * 1024 ** 2 };
-/** The share of that backlog which a consumer must process before the container continues. */
+/** Without a mode, the backlog that is kept for a receiver that accepts data, for example after swarmd was down. */
+const CATCH_UP_BYTES_MAX = 256 * 1024 ** 2;
+/** The share of its backlog limit which a consumer must process before the container continues. */
 const HYSTERESIS = 0.25;
-/** A sink that holds a batch for this long is too slow for `mode=non-blocking`. */
+/** A sink that holds a batch for this long is too slow to catch up with a burst. */
 const SLOW_MS = 2000;
 /** A sink that holds a batch for this long is reported as failing. */
 const STALLED_MS = 10_000;
@@ -193,6 +195,7 @@ export class ContainerLog {
     this.#watcher = undefined;
   }
 
+  /** Without a mode, a container waits for the node's own log, but never for a receiver. */
   #enforceMode(writer: LogWriter | undefined): void {
     const bufferBytes = bufferBytesOf(this.origin);
     if (bufferBytes !== undefined) {
@@ -203,11 +206,17 @@ export class ContainerLog {
     if (writer === undefined) {
       return;
     }
+    const receiver = this.#consumers.get('receiver');
+    const waitsForReceiver = this.origin.options['mode'] === 'blocking';
+    if (receiver !== undefined && !waitsForReceiver) {
+      this.#skip(receiver, isSlow(receiver) ? BACKLOG_BYTES_MAX.receiver : CATCH_UP_BYTES_MAX);
+    }
     const behind = [...this.#consumers].filter(([name, { backlogBytes, error }]) => {
       // A container that is being stopped gets a higher limit, so that it can log its shutdown.
       const share = (writer.isStopping() ? 2 : 1) - (this.#behind.includes(name) ? HYSTERESIS : 0);
       // On a full disk, conmon discards the output, and a blocked container would gain nothing.
-      return backlogBytes > share * BACKLOG_BYTES_MAX[name] && (name === 'receiver' || error === undefined);
+      const mayBlock = name === 'receiver' ? waitsForReceiver : error === undefined;
+      return mayBlock && backlogBytes > share * BACKLOG_BYTES_MAX[name];
     });
     this.#behind = behind.map(([name]) => name);
     // A blocked conmon would not notice the container's exit.
@@ -220,8 +229,8 @@ export class ContainerLog {
 
   /** A burst that a healthy receiver will catch up with is not dropped. */
   #dropExcess(name: ConsumerName, consumer: SpoolConsumer, bufferBytes: number): void {
-    const isSlow = name === 'receiver' && (consumer.error !== undefined || consumer.stalledMs > SLOW_MS);
-    this.#skip(consumer, isSlow ? bufferBytes : Math.max(bufferBytes, BACKLOG_BYTES_MAX.receiver));
+    const isStalled = name === 'receiver' && isSlow(consumer);
+    this.#skip(consumer, isStalled ? bufferBytes : Math.max(bufferBytes, BACKLOG_BYTES_MAX.receiver));
   }
 
   /** Drops the backlog that rotation would delete anyway. A spool that has filled the disk would otherwise stay. */
@@ -251,6 +260,8 @@ export class ContainerLog {
     }
   }
 }
+
+const isSlow = ({ error, stalledMs }: SpoolConsumer): boolean => error !== undefined || stalledMs > SLOW_MS;
 
 /** Error messages contain the address, which is masked for some roles. Codes do not. */
 function codeOf(error: unknown): string {

@@ -9,7 +9,7 @@ const VISIBLE_MS = 10 * 60_000;
 
 /** The kinds of lost output, with their log messages. */
 const MESSAGES = {
-  lines: 'dropped log lines that exceeded max-buffer-size',
+  lines: 'dropped log lines that exceeded the buffer for the receiver',
   storedLines: 'dropped lines of a stored log, because the disk fails or the container writes too fast',
   bytes: 'discarded the undelivered log of a removed container',
 };

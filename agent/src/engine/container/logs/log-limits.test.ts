@@ -5,12 +5,13 @@ import { join } from 'node:path';
 import { ERRNO, callInBackground } from '@skep/io/libc/errno';
 import { until } from '@skep/kernel/testing';
 import { pino } from 'pino';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi, type MockInstance } from 'vitest';
 
 import { ContainerLog } from './container-log.ts';
 import type { LogOrigin } from './log-settings.ts';
 import { LogSpool, type ConsumerName } from './log-spool.ts';
 import { LogStore } from './log-store.ts';
+import { OutputValve } from './output-valve.ts';
 import type { LogSink } from './spool-consumer.ts';
 
 vi.mock('@skep/io/libc/errno', { spy: true });
@@ -58,8 +59,11 @@ function openStore(bytesMax?: number): void {
   open('store', new LogStore({ path: at('log'), format: 'json', limits }, origin, undefined));
 }
 
-/** A receiver that is down, behind a buffer that is smaller than one line. */
-function openFailingReceiver(batchBytes: number): void {
+/** A receiver that is down, by default behind a buffer that is smaller than one line. */
+function openFailingReceiver(
+  batchBytes: number,
+  options: LogOrigin['options'] = { mode: 'non-blocking', 'max-buffer-size': '1k' },
+): void {
   const sink: LogSink = {
     batchBytes,
     backoff: { baseMs: 10, maxMs: 10 },
@@ -67,7 +71,7 @@ function openFailingReceiver(batchBytes: number): void {
     flush: () => Promise.reject(new Error('the receiver is down')),
     close: () => undefined,
   };
-  open('receiver', sink, { mode: 'non-blocking', 'max-buffer-size': '1k' });
+  open('receiver', sink, options);
 }
 
 /** Runs the periodic check until the condition holds. */
@@ -135,6 +139,47 @@ test('reports a file system without hole punching', async () => {
   await log.sync();
   await checkUntil(() => log.failure !== undefined);
   expect(log.failure).toBe('HOLE_PUNCHING_UNSUPPORTED');
+});
+
+describe('a running container with more than 64 MiB of undelivered output', () => {
+  /** Returns the spy on the function that blocks the container. */
+  function run(): MockInstance {
+    const valve = new OutputValve(directory, false);
+    const block = vi.spyOn(valve, 'block').mockReturnValue();
+    log.follow({ valve, isRunning: () => true, isStopping: () => false, isFollowed: () => false });
+    return block;
+  }
+
+  beforeEach(() => output(9000));
+
+  test('is not blocked by a receiver that is down, which loses the oldest lines', async () => {
+    openFailingReceiver(64 * 1024, {});
+    const block = run();
+    await checkUntil(() => dropped > 0 && log.undeliveredBytes <= 64 * MIB);
+    expect(log.undeliveredBytes).toBeGreaterThan(63 * MIB);
+    expect(block).not.toHaveBeenCalled();
+  });
+
+  test('is blocked with mode=blocking, and loses nothing', async () => {
+    openFailingReceiver(64 * 1024, { mode: 'blocking' });
+    const block = run();
+    await checkUntil(() => log.failure !== undefined && block.mock.calls.length > 0);
+    expect(dropped).toBe(0);
+  });
+
+  test('loses nothing to a receiver that catches up', async () => {
+    let lines = 0;
+    open('receiver', {
+      batchBytes: MIB,
+      backoff: { baseMs: 10, maxMs: 10 },
+      enqueue: (messages) => void (lines += messages.length),
+      flush: () => Promise.resolve(),
+      close: () => undefined,
+    });
+    const block = run();
+    await checkUntil(() => log.undeliveredBytes === 0 && lines + dropped === 9000);
+    expect([dropped, block.mock.calls.length]).toEqual([0, 0]);
+  });
 });
 
 test('counts the batch that a failing receiver still holds at the shutdown', async () => {

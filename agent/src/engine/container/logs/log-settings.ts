@@ -97,7 +97,7 @@ export function hasLargeAttributes({ driver, tag, attributes, command }: LogOrig
   return JSON.stringify([tag, attributes, driver === 'gelf' ? command : '']).length > LARGE_ATTRIBUTES_BYTES;
 }
 
-/** Returns the size of the buffer with `mode=non-blocking`, and undefined in blocking mode. */
+/** Returns the size of the buffer with `mode=non-blocking`, and otherwise undefined. */
 export function bufferBytesOf({ options }: Pick<LogOrigin, 'options'>): number | undefined {
   const size = parseBytes(options['max-buffer-size'] ?? '');
   const bytes = size.ok ? size.value : BUFFER_BYTES_DEFAULT;
