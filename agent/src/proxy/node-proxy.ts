@@ -8,6 +8,7 @@ import type { LatencyHistogram, ProxyReport, RouteMetrics, WireProxy } from '@sk
 
 import { CoalescingRunner } from '../process/coalescing-runner.ts';
 import type { ServiceUser } from '../process/service-user.ts';
+import { CertificateSwitch } from './certificate-switch.ts';
 import { findDaemon } from './daemon-process.ts';
 import { DeferredReload } from './deferred-reload.ts';
 import { withFallbackCertificate } from './fallback-certificate.ts';
@@ -88,6 +89,7 @@ export class NodeProxy {
   readonly #runner = new CoalescingRunner(() => this.#pass(), 'the proxy is shutting down');
   readonly #steering = new PortSteering();
   readonly #deferredReload = new DeferredReload();
+  readonly #certificateSwitch = new CertificateSwitch({ nowMs: () => Date.now() });
   #isReloadDue = false;
   #source: ProxySource | undefined;
   #caPem: () => Promise<string> = () => Promise.resolve('');
@@ -199,7 +201,9 @@ export class NodeProxy {
       this.#scheduleCheck(count + 1);
       const isRetry = count % CHECKS_PER_RETRY === 0;
       const isDraining = (this.#applied?.draining.length ?? 0) > 0;
-      const isDue = isRetry && (this.#hasProblem || this.#process.replacedProgram !== undefined);
+      const isDue =
+        this.#certificateSwitch.takeDue() ||
+        (isRetry && (this.#hasProblem || this.#process.replacedProgram !== undefined));
       const plan = this.#applied?.plan;
       this.#isReloadDue = this.#deferredReload.check(plan !== undefined && wantsReload(plan));
       if (isDue || this.#isReloadDue || (!this.#hasProblem && this.#process.pid === undefined)) {
@@ -298,6 +302,7 @@ export class NodeProxy {
       return false;
     }
     this.#change = noChange();
+    this.#certificateSwitch.add(change.certificates.values());
     if (!isEmptyChange(change) || before.draining.length > 0) {
       const { plan } = incremental.planned;
       this.#areFilesBehind = true;
@@ -350,7 +355,7 @@ export class NodeProxy {
 
   async #apply(assignment: ProxyAssignment, listeners: Listeners): Promise<Problem | undefined> {
     const before = this.#process.pid === undefined ? undefined : this.#applied;
-    const input = withFallbackCertificate(assignment);
+    const input = this.#certificateSwitch.begin(withFallbackCertificate(assignment));
     const caPem = await this.#caPem();
     if (
       before?.caPem === caPem &&

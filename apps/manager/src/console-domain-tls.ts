@@ -15,7 +15,7 @@ export function consoleDomainContexts(
     const bundle = controlPlane.view((tx) => {
       const { consoleDomain } = proxySettingsOf(tx.cluster());
       return serverName.toLowerCase() === consoleDomain
-        ? certificateChooser(tx.list('certificate'))(consoleDomain)?.bundle
+        ? certificateChooser(tx.list('certificate'), Date.now())(consoleDomain)?.bundle
         : undefined;
     });
     if (bundle === undefined) {

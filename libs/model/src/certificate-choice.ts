@@ -7,12 +7,21 @@ interface Candidate {
   readonly bundle?: Pick<CertificateBundle, 'hosts' | 'notAfterMs'> | undefined;
 }
 
+/** Allows for clients whose clock is ahead. */
+const SWITCH_MARGIN_MS = 3_600_000;
+
+/** Returns when a certificate loses its precedence over those that expire later. */
+export const certificateSwitchTimeOf = ({ bundle }: Pick<Candidate, 'bundle'>): number =>
+  (bundle?.notAfterMs ?? 0) - SWITCH_MARGIN_MS;
+
 /**
  * Returns a function that finds the certificate to serve for a host. An uploaded certificate takes precedence over an
- * automatic one, then an exact name over a wildcard, then the later expiry.
+ * automatic one, then an exact name over a wildcard, then the later expiry. One that is about to expire at `nowMs` is
+ * served only if no other lasts longer.
  */
 export function certificateChooser<T extends Candidate>(
   certificates: Iterable<T>,
+  nowMs: number = -Infinity,
 ): (host: string) => T | undefined {
   const uploaded = new Map<string, T>();
   const automatic = new Map<string, T>();
@@ -27,7 +36,13 @@ export function certificateChooser<T extends Candidate>(
   }
   return (host) => {
     const wildcard = wildcardOf(host);
-    return uploaded.get(host) ?? uploaded.get(wildcard) ?? automatic.get(host) ?? automatic.get(wildcard);
+    const matching = [uploaded, automatic].flatMap((best) =>
+      [host, wildcard].flatMap((name) => best.get(name) ?? []),
+    );
+    return (
+      matching.find((each) => certificateSwitchTimeOf(each) > nowMs) ??
+      matching.toSorted((a, b) => certificateSwitchTimeOf(b) - certificateSwitchTimeOf(a))[0]
+    );
   };
 }
 

@@ -42,7 +42,7 @@ export {
   type CertificateConfig,
   type DnsProvider,
 } from './certificate-config.ts';
-export { certificateChooser } from './certificate-choice.ts';
+export { certificateChooser, certificateSwitchTimeOf } from './certificate-choice.ts';
 export {
   formatDomain,
   hostMatches,

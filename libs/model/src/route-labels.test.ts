@@ -195,6 +195,27 @@ test('certificateChooser prefers uploads, then exact names, then the later expir
   ]);
 });
 
+test('certificateChooser never returns an expired certificate while a valid one matches', () => {
+  const HOUR = 3_600_000;
+  const certificates = (
+    [
+      ['exact upload', 'uploaded', 'a.example.com', 10],
+      ['wildcard upload', 'uploaded', '*.example.com', 20],
+      ['exact', 'acme', 'a.example.com', 30],
+      ['wildcard', 'acme', '*.example.com', 40],
+    ] as const
+  ).map(([id, source, host, hours]) => ({ id, source, bundle: { hosts: [host], notAfterMs: hours * HOUR } }));
+  const servedAt = (hours: number) => certificateChooser(certificates, hours * HOUR)('a.example.com')?.id;
+  expect([8, 9, 19, 29, 39, 50].map(servedAt)).toEqual([
+    'exact upload',
+    'wildcard upload',
+    'exact',
+    'wildcard',
+    'wildcard',
+    'wildcard',
+  ]);
+});
+
 test('isPrivateHost knows the reserved names', () => {
   expect(['app', 'a.localhost', '*.lan', 'a.home.arpa'].every(isPrivateHost)).toBe(true);
   expect(['example.com', 'contest', 'a.contest', '*.a.dev'].map(isPrivateHost)).toEqual([

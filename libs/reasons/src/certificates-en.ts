@@ -2,7 +2,7 @@
 export const certificatesEn = {
   problems: {
     'certificate.pending': 'The certificate of {name} is being issued.',
-    'certificate.missing': '{name} has no certificate.',
+    'certificate.missing': 'No certificate could be issued for {name}.',
     'certificate.renewal': 'The certificate of {name} expires at {expiry} and has not been renewed.',
     'certificate.expired': 'The certificate of {name} expired at {expiry}.',
     'certificate.uploadExpiring': 'The uploaded certificate {name} expires at {expiry}.',
@@ -37,9 +37,8 @@ export const certificatesEn = {
     'certificate.renewal': 'Renew the certificate.',
     'certificate.expired': 'Renew the certificate.',
     'certificate.uploadExpiring':
-      'Upload a new certificate, or remove this one to get an automatic certificate.',
-    'certificate.uploadExpired':
-      'Upload a new certificate, or remove this one to get an automatic certificate.',
+      'Upload a new certificate. Otherwise an automatic one replaces it, if one can be issued.',
+    'certificate.uploadExpired': 'Upload a new certificate, or fix the order of the automatic one.',
     'certificate.reserved': 'Use a domain that you own, or set the domain option certificate to internal.',
     'certificate.noRecord': 'Add a DNS record that points {host} to the public address of a proxy node.',
     'certificate.dnsLookup': 'Check the name servers of the domain, or set another resolver.',

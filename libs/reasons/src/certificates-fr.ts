@@ -2,7 +2,7 @@
 export const certificatesFr = {
   problems: {
     'certificate.pending': 'Le certificat de {name} est en cours d’émission.',
-    'certificate.missing': '{name} n’a pas de certificat.',
+    'certificate.missing': 'Aucun certificat n’a pu être émis pour {name}.',
     'certificate.renewal': 'Le certificat de {name} expire le {expiry} et n’a pas été renouvelé.',
     'certificate.expired': 'Le certificat de {name} a expiré le {expiry}.',
     'certificate.uploadExpiring': 'Le certificat importé {name} expire le {expiry}.',
@@ -37,9 +37,9 @@ export const certificatesFr = {
     'certificate.renewal': 'Renouvelez le certificat.',
     'certificate.expired': 'Renouvelez le certificat.',
     'certificate.uploadExpiring':
-      'Importez un nouveau certificat, ou supprimez celui-ci pour obtenir un certificat automatique.',
+      'Importez un nouveau certificat. Sinon, un certificat automatique le remplace, s’il peut être émis.',
     'certificate.uploadExpired':
-      'Importez un nouveau certificat, ou supprimez celui-ci pour obtenir un certificat automatique.',
+      'Importez un nouveau certificat, ou corrigez la commande du certificat automatique.',
     'certificate.reserved':
       'Utilisez un domaine qui vous appartient, ou donnez la valeur internal à l’option certificate du domaine.',
     'certificate.noRecord':

@@ -21,9 +21,9 @@ export const DEFAULT_FILTER = '!*';
  */
 export function certificateEntries(
   claims: readonly ServedClaim[],
-  { certificates, settings }: ProxyAssignment,
+  { certificates, settings, nowMs }: ProxyAssignment,
 ): (readonly [filter: string, WireCertificate])[] {
-  const choose = certificateChooser(certificates);
+  const choose = certificateChooser(certificates, nowMs);
   const terminated = claims.filter(({ host, route }) => terminatesTls(route) && SAFE_HOST.test(host));
   // Some gRPC clients also offer HTTP/1.1, but cannot use it.
   const grpcHosts = new Set(

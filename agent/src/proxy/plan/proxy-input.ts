@@ -15,6 +15,8 @@ export interface ProxyAssignment {
   /** By the `usersId` of the routes. */
   readonly users: ReadonlyMap<string, WireUsers>;
   readonly certificates: readonly WireCertificate[];
+  /** The time for which the certificates are chosen. Without it, their expiry is ignored. */
+  readonly nowMs?: number;
   /** The tasks on the ingress network. */
   readonly endpoints: readonly WireEndpoint[];
   readonly peers: readonly WirePeer[];

@@ -37,11 +37,13 @@ export function* checkCertificates(cluster: ClusterState): Steps<CheckResult> {
     if (reason === undefined) {
       return [];
     }
+    // A host that waits for its automatic certificate still has the uploaded one.
+    const isWarning = state === 'expiring' || (source !== 'uploaded' && !domains.has(id));
     return {
       key: `tls:${id}`,
       subject: subjectOf(id, name),
       affects: domainSubjects(domains.get(id) ?? []),
-      severity: state === 'pending' ? 'unknown' : state === 'expiring' ? 'warning' : 'error',
+      severity: state === 'pending' ? 'unknown' : isWarning ? 'warning' : 'error',
       reason,
       alert: { holdMs: source === 'uploaded' || state === 'expired' ? 0 : ISSUANCE_HOLD_MS },
     };

@@ -39,7 +39,7 @@ export interface DomainState {
   readonly reasons: readonly Reason[];
 }
 
-type DomainInputs = Pick<ClusterState, 'tx' | 'usage'>;
+type DomainInputs = Pick<ClusterState, 'tx' | 'usage' | 'nowMs'>;
 
 const ITEMS_PER_STEP = 200;
 /** Several checks of one evaluation need the states. */
@@ -55,8 +55,8 @@ export function* domainStatesInSteps(inputs: DomainInputs): Steps<readonly Domai
   return states;
 }
 
-function* evaluate({ tx, usage }: DomainInputs): Steps<DomainState[]> {
-  const certificateOf = certificateFinder(tx.list('certificate'));
+function* evaluate({ tx, usage, nowMs }: DomainInputs): Steps<DomainState[]> {
+  const certificateOf = certificateFinder(tx.list('certificate'), nowMs);
   const owners = routeOwnersOf(tx);
   const targetCounts = new Map(
     yield* mapInSteps(owners, ITEMS_PER_STEP, (owner) => [owner, countTargets(tx, owner)] as const),
@@ -101,8 +101,11 @@ export function domainSubjects(domains: readonly DomainState[]): Subject[] {
 }
 
 /** Finds the certificate that is served for a host, or else the one that is being obtained. */
-function certificateFinder(certificates: readonly Certificate[]): (host: string) => Certificate | undefined {
-  const served = certificateChooser(certificates);
+function certificateFinder(
+  certificates: readonly Certificate[],
+  nowMs: number,
+): (host: string) => Certificate | undefined {
+  const served = certificateChooser(certificates, nowMs);
   const automatic = certificates.filter(({ source }) => source !== 'uploaded');
   const byName = new Map(automatic.map((certificate) => [certificate.name, certificate]));
   return (host) => served(host) ?? byName.get(host);

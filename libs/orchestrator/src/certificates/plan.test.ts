@@ -15,7 +15,7 @@ import { afterFailure, afterIssuance, shouldOrderUnchecked, type AttemptFailure 
 import { applyCertificateChanges, planCertificates, type CertificatePlan } from './plan.ts';
 import { preflightFailure, unsupportedHostFailure, type Probe } from './preflight.ts';
 import { afterRenewalPoll } from './renewal-info.ts';
-import { certificateStatusOf } from './status.ts';
+import { certificateStatusOf, usedCertificates } from './status.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -79,6 +79,37 @@ describe('the hosts that get a certificate', () => {
     );
     store.run((tx) => tx.remove('node', node.id));
     expect(due()).toEqual([`${HOST} acme`]);
+  });
+});
+
+describe('an upload that nears its expiry', () => {
+  const used = (days: number): string[] =>
+    usedCertificates(store.view, days * DAY).map(({ source, state }) => `${source} ${state}`);
+
+  beforeEach(() => {
+    deploy('web', HOST);
+    store.run((tx) => uploadCertificate(tx, 'shop', bundleOf(HOST, 365 * DAY)));
+  });
+
+  test('is followed by an automatic certificate, which is ordered 14 days before', () => {
+    expect(settle(351 * DAY - 1)).toMatchObject({ due: [], nextAtMs: 351 * DAY });
+    expect(due(351 * DAY)).toEqual([`${HOST} acme`]);
+    patch(afterIssuance({ ...bundleOf(HOST, 441 * DAY), notBeforeMs: 351 * DAY }, 351 * DAY, 0));
+    expect(used(364)).toEqual(['uploaded expiring', 'acme valid']);
+    expect(used(365)).toEqual(['acme valid']);
+  });
+
+  test('is reported together with the order that fails', () => {
+    settle(351 * DAY);
+    fail({ code: 'certificate.noProvider' }, 351 * DAY);
+    expect(used(366)).toEqual(['uploaded expired', 'acme failed']);
+  });
+
+  test('needs no order once another upload covers its host', () => {
+    expect(due(351 * DAY)).toHaveLength(1);
+    store.run((tx) => uploadCertificate(tx, 'all', bundleOf('*.example.com', 700 * DAY)));
+    expect(due(352 * DAY)).toEqual([]);
+    expect(used(365)).toEqual(['uploaded valid']);
   });
 });
 

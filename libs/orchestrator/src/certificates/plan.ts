@@ -4,7 +4,7 @@ import type { PatchFields, ReadTx, WriteTx } from '@skep/store';
 
 import { canStoreCertificates } from '../nodes/manager-level.ts';
 import { certificateConfigOf, type EffectiveConfig } from './config.ts';
-import { automaticHostsOf, certificateIdOf, type AutomaticSource } from './demand.ts';
+import { automaticHostsOf, certificateIdOf, successionTimeOf, type AutomaticSource } from './demand.ts';
 import { heldPreviewOrders } from './preview-orders.ts';
 import { renewalPollTimeOf } from './renewal-info.ts';
 import { isNotYetValid } from './status.ts';
@@ -43,7 +43,7 @@ export function planCertificates(tx: ReadTx, nowMs: number): CertificatePlan {
     source,
     directoryUrl: source === 'acme' ? config.settings.directoryUrl : undefined,
   });
-  const hosts = automaticHostsOf(tx);
+  const hosts = automaticHostsOf(tx, nowMs);
   const changes: CertificateChange[] = [];
   const due: Certificate[] = [];
   const cleanups: Certificate[] = [];
@@ -73,7 +73,16 @@ export function planCertificates(tx: ReadTx, nowMs: number): CertificatePlan {
     changes.push({ op: 'create', id: certificateIdOf('automatic', name), name, issuer: issuerOf(source) });
   }
   due.sort((a, b) => attemptTimeOf(a, config) - attemptTimeOf(b, config) || (a.name < b.name ? -1 : 1));
-  return { changes, due, cleanups, ...planWaiting(waiting, nowMs) };
+  return { changes, due, cleanups, ...planWaiting(waiting, nowMs, nextSuccessionOf(tx, nowMs)) };
+}
+
+function nextSuccessionOf(tx: ReadTx, nowMs: number): number | undefined {
+  return tx
+    .list('certificate')
+    .filter(({ source }) => source === 'uploaded')
+    .map(successionTimeOf)
+    .filter((atMs) => atMs > nowMs)
+    .sort((a, b) => a - b)[0];
 }
 
 /** A certificate, and the time of its next attempt or its removal. */
@@ -85,9 +94,10 @@ interface Waiting {
 function planWaiting(
   waiting: readonly Waiting[],
   nowMs: number,
+  successionAtMs: number | undefined,
 ): Pick<CertificatePlan, 'polls' | 'nextAtMs'> {
   const polls: Certificate[] = [];
-  let nextAtMs: number | undefined;
+  let nextAtMs = successionAtMs;
   for (const { certificate, atMs } of waiting) {
     const pollAtMs = renewalPollTimeOf(certificate);
     if (pollAtMs <= nowMs) {

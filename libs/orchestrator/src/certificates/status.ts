@@ -42,7 +42,7 @@ interface UsedCertificate extends CertificateStatus, Pick<Certificate, 'id' | 'n
 
 /** Returns the status of the certificates that domains use. Only they can cause alerts. */
 export function usedCertificates(tx: ReadTx, nowMs: number): UsedCertificate[] {
-  const ids = tx.list('certificate').length === 0 ? [] : [...certificateUsage(tx).keys()];
+  const ids = tx.list('certificate').length === 0 ? [] : [...certificateUsage(tx, nowMs).keys()];
   return ids
     .flatMap((id) => tx.get('certificate', id) ?? [])
     .map((certificate) => {

@@ -44,7 +44,7 @@ export function renewCertificate(tx: WriteTx, ref: string): Certificate {
       `certificate ${name} was uploaded and cannot be renewed; upload a new one under the same name`,
     );
   }
-  if (!certificateUsage(tx).has(id)) {
+  if (!certificateUsage(tx, tx.nowMs).has(id)) {
     throw new SwarmError(
       'failed_precondition',
       `no domain uses certificate ${name}; add the domain to a service, or remove the uploaded certificate that matches it`,
@@ -63,7 +63,7 @@ export function renewCertificate(tx: WriteTx, ref: string): Certificate {
 export function removeCertificate(tx: WriteTx, ref: string): Certificate {
   const certificate = resolveCertificate(tx, ref);
   const { id, name, source } = certificate;
-  if (source !== 'uploaded' && certificateUsage(tx).has(id)) {
+  if (source !== 'uploaded' && certificateUsage(tx, tx.nowMs).has(id)) {
     throw new SwarmError(
       'failed_precondition',
       `certificate ${name} is in use; remove the domain first, or replace the certificate with "swarm certificate renew"`,

@@ -35,7 +35,7 @@ test('keeps the settings for load balancers, and stores none that has its defaul
     maxHeaderBytes: 65_536,
     preferHttp2: true,
   });
-  expect([...certificateUsage(store.view)]).toEqual([['shop', ['a.shop.test']]]);
+  expect([...certificateUsage(store.view, 0)]).toEqual([['shop', ['a.shop.test']]]);
   expect(
     update({ proxyProtocolFrom: [], defaultCertificate: null, maxHeaderBytes: null, preferHttp2: false }),
   ).toStrictEqual(proxySettingsOf({}));

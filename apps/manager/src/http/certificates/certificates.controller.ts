@@ -33,7 +33,7 @@ export class CertificatesController {
   list(@Input() { query }: RequestOf<'listCertificates'>): ResponseOf<'listCertificates'> {
     return this.controlPlane.view((tx) => {
       const page = toPage(tx.list('certificate'), query, ({ id, name }) => ({ id, name }));
-      const usage = certificateUsage(tx);
+      const usage = certificateUsage(tx, this.clock.nowMs());
       const items = page.items.map((each) => toCertificateView(each, this.clock.nowMs(), usage.get(each.id)));
       return { ...page, items, rev: tx.logIndex };
     });
@@ -111,7 +111,9 @@ export class CertificatesController {
   }
 
   private viewOf(certificate: Certificate): CertificateView {
-    const usedBy = this.controlPlane.view(certificateUsage).get(certificate.id);
+    const usedBy = this.controlPlane
+      .view((tx) => certificateUsage(tx, this.clock.nowMs()))
+      .get(certificate.id);
     return toCertificateView(certificate, this.clock.nowMs(), usedBy);
   }
 }

@@ -36,7 +36,7 @@ export function toDomainViews(tx: ReadTx, { nowMs, reader, usage }: DomainContex
     message: messageOf(reason, reader),
   });
   const proxyProblems = abridged(proxyReasons(tx.list('node'), settings)).map(toProblem);
-  return domainStates({ tx, usage }).map(({ claim, routeId, port, targets, certificate, reasons }) => {
+  return domainStates({ tx, usage, nowMs }).map(({ claim, routeId, port, targets, certificate, reasons }) => {
     const { host, path, owner, route, isRedirect } = claim;
     const {
       domains,
