@@ -121,6 +121,7 @@ export { scheduleSettingsOf } from './schedules/settings.ts';
 export { specChange } from './tasks/spec-change.ts';
 export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
+export { isMigration } from './tasks/skipped-run.ts';
 export { isActive, isNodeReachable, isRetired } from './tasks/slot.ts';
 export { hasReleaseFailed, recoverLastGood } from './tasks/good-revision.ts';
 export { isOnCrowdedNode } from './tasks/node-limit.ts';

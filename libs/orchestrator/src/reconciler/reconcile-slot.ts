@@ -55,7 +55,10 @@ function handOver(slot: Slot, handover: Handover, input: ReconcileInput, plan: T
     (task) => !mayOverlap && wouldStartAlongside(task, serviceOfTask(input.service, task)),
   );
   withdrawn.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
-  const others = { ...slot, tasks: slot.tasks.filter((task) => task !== serving && !withdrawn.includes(task)) };
+  const others = {
+    ...slot,
+    tasks: slot.tasks.filter((task) => task !== serving && !withdrawn.includes(task)),
+  };
   const { facts, created: retries } = reconcileTasks(others, input, plan);
   const stopping = mayOverlap ? facts.stopping : [...facts.stopping, serving];
   const first: NewTask = { ...positionOf(slot), desiredState: 'running', isLastGood };
@@ -196,7 +199,8 @@ function afterStopping(created: NewTask, stopping: readonly Task[]): NewTask {
 }
 
 /** Whether the last task has stopped and the restart policy does not replace it. */
-function isSlotFinished(slot: Slot, { service, nowMs }: ReconcileInput): boolean {
+function isSlotFinished(slot: Slot, input: ReconcileInput): boolean {
+  const { service } = input;
   const tasks = slot.tasks.filter(({ desiredState }) => desiredState !== 'remove');
   // A task of the last good revision can outlive its failed replacement.
   const hasOutlived = (task: Task): boolean =>
@@ -212,7 +216,7 @@ function isSlotFinished(slot: Slot, { service, nowMs }: ReconcileInput): boolean
   if (isAlive(latest) || hasLeaseExpired(latest)) {
     return !isReplaceable(serviceOfTask(service, latest));
   }
-  return decideRestart(serviceOfTask(service, latest), latest, nowMs).action !== 'restart';
+  return decideRestart(serviceOfTask(service, latest), latest, input).action !== 'restart';
 }
 
 /** How long a replacement waits for its predecessor to stop, in addition to the stop grace period. */

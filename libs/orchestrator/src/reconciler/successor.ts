@@ -50,7 +50,7 @@ export function replaceTerminated(
     const startAfterMs = nowMs + retryDelayMs(loop.count);
     return { ...positionOf(slot), desiredState: 'ready', loop, startAfterMs };
   }
-  const decision = decideRestart(serviceOfTask(service, task), task, nowMs);
+  const decision = decideRestart(serviceOfTask(service, task), task, input);
   if (decision.action === 'give-up') {
     const reason = { code: 'run.maxattempts', params: { n: String(decision.attempts) } };
     plan.stop.push({ taskId: task.id, desiredState: 'shutdown', reason });

@@ -132,6 +132,8 @@ export interface ReconcileInput {
   readonly hold?: Hold | undefined;
   /** Whether an IP address that is released now would go to a replacement of this service. */
   readonly isOnlyAddressWaiter?: () => boolean;
+  /** Whether another service waits for the completion of this one. */
+  readonly isAwaited?: () => boolean;
   /** For a stopped service: whether it must keep its tasks, because services that depend on it still run. */
   readonly hasRunningDependents?: () => boolean;
   /** Whether a draining task may overlap with its replacement, which older managers cannot store. */

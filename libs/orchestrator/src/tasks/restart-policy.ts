@@ -11,8 +11,14 @@ import {
 
 type Policy = ReturnType<typeof effectiveRestartPolicy>;
 
-/** The default retries of a scheduled job. A run that retried forever would never fail, and would block later runs. */
-const SCHEDULED_ATTEMPTS = 3;
+/** The default retries of work that runs to completion. Each attempt can repeat its side effects. */
+const JOB_ATTEMPTS = 3;
+
+export interface RestartContext {
+  readonly nowMs: number;
+  /** Whether another service waits for the completion of this one. */
+  readonly isAwaited?: () => boolean;
+}
 
 export type RestartDecision =
   | {
@@ -32,18 +38,22 @@ export type RestartDecision =
  * window of 0 never expires. Swarm uses a sliding window. This one starts at its first restart, so a counter on the
  * task is enough and survives failover.
  */
-export function decideRestart(service: Service, task: Task, nowMs: number): RestartDecision {
+export function decideRestart(service: Service, task: Task, context: RestartContext): RestartDecision {
+  const { nowMs } = context;
   const policy = effectiveRestartPolicy(service.spec.task.restart);
   if (!isRestartable(service, policy, task)) {
     return { action: 'leave' };
   }
-  const previous = restartsInWindow(policy, task, nowMs);
-  const attempts =
-    policy.maxAttempts === 0 && service.schedule !== undefined ? SCHEDULED_ATTEMPTS : policy.maxAttempts;
-  if (attempts > 0 && previous.count >= attempts) {
+  // Docker's clients send 0 for a limit that is not set.
+  const hasDefaultLimit = policy.maxAttempts === 0 && runsToCompletion(service, task, context);
+  const previous = restartsInWindow(hasDefaultLimit ? { ...policy, windowNs: 0 } : policy, task, nowMs);
+  const attempts = hasDefaultLimit ? JOB_ATTEMPTS : policy.maxAttempts;
+  // A missing image has no side effects. A scheduled run must end anyway, or it would block the later ones.
+  const isCounted = !(hasDefaultLimit && mayHeal(task) && service.schedule === undefined);
+  if (isCounted && attempts > 0 && previous.count >= attempts) {
     return { action: 'give-up', attempts };
   }
-  const restarts = { count: previous.count + 1, sinceMs: previous.sinceMs };
+  const restarts = { count: previous.count + Number(isCounted), sinceMs: previous.sinceMs };
   const delayMs = policy.delayNs / 1e6;
   const loop = recordExit(task.loop, { atMs: nowMs, exitCode: task.status.container?.exitCode });
   if (crashLoopOf({ loop }, nowMs) === undefined) {
@@ -58,8 +68,20 @@ export function decideRestart(service: Service, task: Task, nowMs: number): Rest
   return { action: 'restart', delayMs, restarts, loop, reason: { code: 'run.crashloop', params } };
 }
 
+const isJob = ({ spec: { mode } }: Service): boolean =>
+  mode.type === 'replicated-job' || mode.type === 'global-job';
+
+/**
+ * Whether a service is known to end by itself. The condition `on-failure` alone does not show that, because servers have
+ * it too. A slot that has reached the default limit stays failed when the services that waited for it are removed.
+ */
+function runsToCompletion(service: Service, { status, spec }: Task, { isAwaited }: RestartContext): boolean {
+  const hasGivenUp = status.reason?.code === 'run.maxattempts' && (spec.restart?.maxAttempts ?? 0) === 0;
+  const isOneShot = service.spec.task.restart?.condition === 'on-failure';
+  return isJob(service) || (isOneShot && (hasGivenUp || isAwaited?.() === true));
+}
+
 function isRestartable(service: Service, policy: Policy, task: Task): boolean {
-  const isJob = service.spec.mode.type === 'replicated-job' || service.spec.mode.type === 'global-job';
   const isDone = task.status.state === 'complete';
   switch (policy.condition) {
     case 'none':
@@ -67,7 +89,7 @@ function isRestartable(service: Service, policy: Policy, task: Task): boolean {
     case 'on-failure':
       return !isDone;
     case 'any':
-      return !(isJob && isDone);
+      return !(isJob(service) && isDone);
   }
 }
 

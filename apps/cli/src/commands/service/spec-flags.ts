@@ -71,7 +71,10 @@ export function addSpecFlags(command: Command): Command {
     .option('--replicas-max-per-node <count>', 'maximum number of tasks per node (default: unlimited)')
     .option('--restart-condition <none|on-failure|any>', 'restart policy (default: any)')
     .option('--restart-delay <duration>', 'delay between restart attempts (default: 5s)')
-    .option('--restart-max-attempts <count>', 'maximum number of restart attempts (default: unlimited)')
+    .option(
+      '--restart-max-attempts <count>',
+      'maximum number of restart attempts (default: 3 for jobs, else unlimited)',
+    )
     .option('--restart-window <duration>', 'time window in which restart attempts are counted')
     .option('--health-cmd <command>', 'health check command; exit code 0 means healthy')
     .option('--health-interval <duration>', 'time between health checks (default: from the image, or 30s)')

@@ -23,6 +23,7 @@ import {
   hasRunningDependents,
   continueScaleUp,
   isActive,
+  isMigration,
   isOnCrowdedNode,
   isRetired,
   settledStateOf,
@@ -230,6 +231,7 @@ export function runSlotPass(
 
 function inputOf(tx: WriteTx, service: Service, context: ServiceContext): Omit<ReconcileInput, 'tasks'> {
   let canKeepLost: boolean | undefined;
+  let isAwaited: boolean | undefined;
   const hasSidecars = tx.sidecarsOf(service.spec.name).length > 0;
   return {
     service,
@@ -238,6 +240,7 @@ function inputOf(tx: WriteTx, service: Service, context: ServiceContext): Omit<R
       (hasSidecars ? sidecarEvictionOf(context.volumes, task) : undefined),
     canOverlap: () => canStoreRolloutState(tx),
     canKeepLost: () => (canKeepLost ??= canDeferFailover(tx)),
+    isAwaited: () => (isAwaited ??= isMigration(tx, service)),
     isOnlyAddressWaiter: () =>
       [...context.work.waiting]
         .flatMap((id) => tx.get('task', id) ?? [])
