@@ -20,15 +20,16 @@ const REASONS: Readonly<Record<string, Readonly<Record<Language, string>>>> = {
   imageVolume: text('its image declares a volume', 'son image déclare un volume'),
   noRestart: text('the restart condition is none', 'la condition de redémarrage est none'),
   hostPort: text('clients use the address of its node', 'les clients utilisent l’adresse de son nœud'),
-  identity: text(
-    'each slot has an identity and cannot run twice',
-    'chaque slot a une identité et ne peut pas s’exécuter deux fois',
-  ),
+  identity: text('each slot is a member with an identity', 'chaque slot est un membre avec une identité'),
   standby: text('a move could stop its active task', 'un déplacement pourrait arrêter sa tâche active'),
   atMostOnce: text('the service runs at most once', 'le service s’exécute au plus une fois'),
   singleton: text(
-    'one replica with stop-first cannot run twice',
-    'un réplica unique en stop-first ne peut pas s’exécuter deux fois',
+    'a move would stop the only replica of a stop-first service',
+    'un déplacement arrêterait l’unique réplica d’un service en stop-first',
+  ),
+  degraded: text(
+    'a replica of the stop-first service is missing',
+    'il manque un réplica au service en stop-first',
   ),
   updating: text('the service is being updated', 'le service est en cours de mise à jour'),
   notRunning: text(

@@ -18,7 +18,11 @@ test('previews, starts and cancels a rebalance, and enables the automatic mode',
     }
   };
   await setAvailability('pause');
-  const body = { name: 'skewed', task: { container: { image: 'nginx:1.30' } }, update: { monitorNs: 600e9 } };
+  const body = {
+    name: 'skewed',
+    task: { container: { image: 'nginx:1.30' } },
+    update: { monitorNs: 600e9, order: 'start-first' as const },
+  };
   await admin.call('createService', { body: { ...body, mode: { type: 'replicated', replicas: 3 } } });
   const plan = () => admin.call('planRebalance', { body: { services: ['skewed'] } });
   await expect.poll(async () => (await plan()).staying).toMatchObject([{ reason: 'placed', count: 3 }]);

@@ -217,7 +217,7 @@ export const SETTINGS = {
   },
   'skep.rebalance': {
     type: boolean,
-    help: 'false excludes the service from rebalancing; true allows moves even with stop-first or host ports',
+    help: 'false excludes the service from rebalancing; true allows moves even of a single stop-first replica, or with host ports',
   },
 
   'skep.peer-discovery': {

@@ -3,7 +3,7 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { Violation } from './violation.ts';
 
-/** Invariant, checked on the engines of reachable nodes: a slot runs at most one container, or two with start-first or during a move. */
+/** Invariant, checked on the engines of reachable nodes: a slot runs at most one container, or two with start-first. */
 export class SlotExclusivityChecker {
   /** Tasks that were on a node when it stopped being ready. They may still be running. */
   readonly #lost = new Set<string>();
@@ -71,10 +71,11 @@ export class SlotExclusivityChecker {
     const key = keyOf(task);
     const running = this.#running.get(key) ?? new Set();
     this.#running.set(key, running);
+    const mayOverlap = this.#startFirst.has(task.serviceId);
     const others = [...running].filter(
-      (id) => !this.#isExempt(id) && id !== task.replaces && !this.#isInOtherSet(task, id),
+      (id) => !this.#isExempt(id) && !(mayOverlap && id === task.replaces) && !this.#isInOtherSet(task, id),
     );
-    const othersMax = this.#startFirst.has(task.serviceId) ? this.#surgeOf([taskId, ...others]) : 0;
+    const othersMax = mayOverlap ? this.#surgeOf([taskId, ...others]) : 0;
     if (others.length > othersMax && !this.#isExempt(taskId)) {
       throw new Violation(
         'anytime_slotRunsOne',

@@ -1,5 +1,5 @@
 import { SwarmError, defined } from '@skep/kernel';
-import type { EventRecord } from '@skep/model';
+import type { EventRecord, Service } from '@skep/model';
 import type {
   PlannedMove,
   RebalancePlan,
@@ -13,7 +13,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { advanceMoves, isInFlight } from '../rebalance/advance.ts';
 import { rebalanceStateOf, recentStarts } from '../rebalance/automatic.ts';
-import { isServing } from '../rebalance/movable.ts';
+import { isServing, stopsFirst } from '../rebalance/movable.ts';
 import { planRebalance } from '../rebalance/plan.ts';
 import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
 import { emptyPlan, type TaskPlan } from '../reconciler/task-plan.ts';
@@ -193,22 +193,29 @@ function withOutcome(
 
 function applyMove(tx: WriteTx, move: TaskMove, newId: () => string = () => ''): TaskMove {
   const service = tx.get('service', move.serviceId);
-  const [created] = service === undefined ? [] : applyTaskPlan(tx, service, taskPlanOf(tx, move), newId);
+  const [created] =
+    service === undefined ? [] : applyTaskPlan(tx, service, taskPlanOf(tx, service, move), newId);
   return created === undefined ? move : { ...move, newTaskId: created.id };
 }
 
-function taskPlanOf(tx: ReadTx, { state, taskId, newTaskId = '', slot, toNodeId }: TaskMove): TaskPlan {
+function taskPlanOf(
+  tx: ReadTx,
+  service: Service,
+  { state, taskId, newTaskId = '', slot, toNodeId }: TaskMove,
+): TaskPlan {
   const plan = emptyPlan();
   const [old, replacement] = [tx.get('task', taskId), tx.get('task', newTaskId)];
   if (state === 'starting') {
     const generation = (old?.generation ?? 0) + 1;
-    plan.create.push({ slot, nodeId: toNodeId, desiredState: 'running', generation, replaces: taskId });
+    const desiredState = stopsFirst(service) ? 'ready' : 'running';
+    plan.create.push({ slot, nodeId: toNodeId, desiredState, generation, replaces: taskId });
   } else if (state === 'stopping') {
     plan.stop.push({ taskId, desiredState: 'shutdown' });
   } else if (state !== 'completed' && replacement !== undefined) {
     // A pending task is tied to its node, so it must not be left as the slot's only task.
     const isUnassigned = replacement.status.state === 'new' || replacement.status.state === 'pending';
-    if (isServing(old) || isUnassigned) {
+    const isBehindOld = old?.desiredState === 'running' && replacement.desiredState === 'ready';
+    if (isServing(old) || isUnassigned || isBehindOld) {
       plan.stop.push({ taskId: newTaskId, desiredState: 'remove' });
     }
   }

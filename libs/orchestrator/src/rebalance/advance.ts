@@ -1,5 +1,12 @@
 import { defined } from '@skep/kernel';
-import { effectiveStopGraceNs, effectiveUpdateConfig, hasAnonymousVolumes, type Task } from '@skep/model';
+import {
+  effectiveStopGraceNs,
+  effectiveUpdateConfig,
+  hasAnonymousVolumes,
+  hasExited,
+  type Service,
+  type Task,
+} from '@skep/model';
 import type { RebalanceRun, RebalanceState, TaskMove } from '@skep/model/rebalance';
 import type { ReadTx } from '@skep/store';
 
@@ -10,7 +17,7 @@ import { NodeSet } from '../scheduler/node-set.ts';
 import { isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
 import { isStable, recentStarts } from './automatic.ts';
 import { moveDemandOf } from './layout.ts';
-import { isServing, serviceStayReason, taskStayReason } from './movable.ts';
+import { isServing, serviceStayReason, stopsFirst, taskStayReason } from './movable.ts';
 
 export const isInFlight = ({ state }: TaskMove): boolean => state === 'starting' || state === 'stopping';
 
@@ -31,10 +38,16 @@ export function advanceMoves(
   const inFlight = observed.filter(isInFlight).length;
   const hourly = run.isAutomatic ? state.settings.maxPerHour - recentStarts(state, nowMs).length : Infinity;
   const capacity = Math.min(state.settings.maxConcurrent - inFlight, hourly);
+  const moving = new Set(observed.filter(isInFlight).map(({ serviceId }) => serviceId));
   let started = 0;
   let nodes: NodeSet | undefined;
   const moves = observed.map((move): TaskMove => {
     if (move.state !== 'pending' || started >= capacity) {
+      return move;
+    }
+    // A stop-first service lacks a replica during each move.
+    const service = tx.get('service', move.serviceId);
+    if (service !== undefined && moving.has(service.id) && stopsFirst(service)) {
       return move;
     }
     const reason = failed.has(move.serviceId) ? 'earlierFailure' : stayReason(tx, move);
@@ -51,6 +64,7 @@ export function advanceMoves(
       return move;
     }
     started += 1;
+    moving.add(move.serviceId);
     return { ...move, state: 'starting' };
   });
   // A move may need the capacity that another one frees, so it is only skipped when none is left in flight.
@@ -104,13 +118,38 @@ function observeMove(tx: ReadTx, move: TaskMove, nowMs: number): TaskMove {
   if (move.state === 'starting') {
     return observeStart(tx, move, nowMs);
   }
-  const old = move.state === 'stopping' ? tx.get('task', move.taskId) : undefined;
+  return move.state === 'stopping' ? observeStop(tx, move, nowMs) : move;
+}
+
+const monitorMsOf = ({ spec }: Service): number => effectiveUpdateConfig(spec.update).monitorNs / 1e6;
+
+function observeStop(tx: ReadTx, move: TaskMove, nowMs: number): TaskMove {
+  const old = tx.get('task', move.taskId);
   const isStopping =
     old !== undefined &&
     isAlive(old) &&
     isNodeReachable(tx.get('node', move.fromNodeId)) &&
     nowMs < old.updatedAtMs + effectiveStopGraceNs(old.spec.container) / 1e6 + STOP_WAIT_EXTRA_MS;
-  return move.state === 'stopping' && !isStopping ? { ...move, state: 'completed' } : move;
+  return isStopping ? move : observeTakeover(tx, move, old, nowMs);
+}
+
+/** With stop-first, the new task starts after the old one has stopped, and has yet to pass its monitor period. */
+function observeTakeover(tx: ReadTx, move: TaskMove, old: Task | undefined, nowMs: number): TaskMove {
+  const [service, task] = [tx.get('service', move.serviceId), tx.get('task', move.newTaskId ?? '')];
+  if (service === undefined || task === undefined) {
+    return { ...move, state: 'skipped', reason: 'replaced' };
+  }
+  if ((task.endedAtMs ?? nowMs) - (task.startedAtMs ?? Infinity) >= monitorMsOf(service)) {
+    return { ...move, state: 'completed' };
+  }
+  if (hasExited(task)) {
+    return defined({ ...move, state: 'failed', reason: 'taskFailed', error: task.status.err?.slice(0, 300) });
+  }
+  if (!isActive(task)) {
+    return { ...move, state: 'skipped', reason: 'replaced' };
+  }
+  const deadlineMs = handoverDeadlineMs({ ...task, createdAtMs: old?.updatedAtMs ?? task.createdAtMs });
+  return !isServing(task) && nowMs >= deadlineMs ? { ...move, state: 'failed', reason: 'timeout' } : move;
 }
 
 function observeStart(tx: ReadTx, move: TaskMove, nowMs: number): TaskMove {
@@ -123,18 +162,23 @@ function observeStart(tx: ReadTx, move: TaskMove, nowMs: number): TaskMove {
     return defined({ ...move, state: 'failed', reason: failure, error: task.status.err?.slice(0, 300) });
   }
   // If the old task is gone, the new one is all that the slot has.
-  const isNeeded = !isServing(tx.get('task', move.taskId));
+  const old = tx.get('task', move.taskId);
+  const isNeeded = task.desiredState === 'ready' ? old?.desiredState !== 'running' : !isServing(old);
   const reason = hasAnonymousVolumes(task.status) ? 'imageVolume' : serviceStayReason(tx, service);
   if (reason !== undefined && !isNeeded) {
     return { ...move, state: reason === 'imageVolume' ? 'failed' : 'skipped', reason };
   }
-  const monitorMs = effectiveUpdateConfig(service.spec.update).monitorNs / 1e6;
-  const isProven =
-    isServing(task) &&
-    nowMs >= (task.startedAtMs ?? task.updatedAtMs) + monitorMs &&
-    tx.get('node', move.toNodeId)?.status.state === 'ready';
-  return isProven ? { ...move, state: 'stopping' } : move;
+  const isReady = canTakeOver(task, nowMs - monitorMsOf(service));
+  return isReady && tx.get('node', move.toNodeId)?.status.state === 'ready'
+    ? { ...move, state: 'stopping' }
+    : move;
 }
+
+/** Whether a new task has served since `sinceMs`, or with stop-first is prepared. */
+const canTakeOver = (task: Task, sinceMs: number): boolean =>
+  task.desiredState === 'ready'
+    ? task.status.state === 'ready'
+    : isServing(task) && (task.startedAtMs ?? task.updatedAtMs) <= sinceMs;
 
 function failureOf(tx: ReadTx, move: TaskMove, task: Task, nowMs: number): string | undefined {
   const node = tx.get('node', task.nodeId ?? '');

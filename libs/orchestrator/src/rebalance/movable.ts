@@ -9,12 +9,12 @@ import {
   type Task,
 } from '@skep/model';
 import { readinessCheckOf } from '@skep/model/readiness-check';
-import { hasSlotIdentity } from '@skep/model/update-order';
+import { hasSlotIdentity, updateOrderOf } from '@skep/model/update-order';
 import type { ReadTx } from '@skep/store';
 
 import { hostModePorts } from '../allocator/ports.ts';
 import { isReplaceable } from '../tasks/restart-policy.ts';
-import { isActive, isAvailable, isRetired } from '../tasks/slot.ts';
+import { isActive, isAvailable, isNodeReachable, isRetired } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { serviceClaims } from '../volumes/claims.ts';
 
@@ -39,9 +39,27 @@ export function serviceStayReason(tx: ReadTx, service: Service): string | undefi
     dataReason(service) ??
     (runsOncePerSlot(service.spec) ? 'atMostOnce' : undefined) ??
     (isReplaceable(service) ? undefined : 'noRestart') ??
-    (choice === 'true' ? undefined : overlapReason(service, mode.replicas)) ??
-    (isUpdating(tx, service) ? 'updating' : undefined)
+    (choice === 'true' ? undefined : disruptionReason(service, mode.replicas)) ??
+    busyReason(tx, service, mode.replicas)
   );
+}
+
+/** Returns why a service cannot spare a task at the moment. */
+function busyReason(tx: ReadTx, service: Service, replicas: number): string | undefined {
+  if (isUpdating(tx, service)) {
+    return 'updating';
+  }
+  return stopsFirst(service) && servingSlotCount(tx, service) < replicas ? 'degraded' : undefined;
+}
+
+/** Whether a move stops the old task before it starts the new one. */
+export const stopsFirst = (service: Service): boolean => updateOrderOf(service, 'update') === 'stop-first';
+
+function servingSlotCount(tx: ReadTx, { id }: Service): number {
+  const serving = tx
+    .tasksByService(id)
+    .filter((task) => isServing(task) && isNodeReachable(tx.get('node', task.nodeId ?? '')));
+  return new Set(serving.map(({ slot }) => slot)).size;
 }
 
 const sidecarReason = (tx: ReadTx, { spec }: Service): string | undefined =>
@@ -56,9 +74,9 @@ function dataReason(service: Service): string | undefined {
   return hasWritableBind || serviceClaims(service).length > 0 ? 'hostData' : undefined;
 }
 
-/** Returns the sign in the spec that a second task in a slot, or a different node, would do harm. */
-function overlapReason({ spec }: Service, replicas: number): string | undefined {
-  const order = spec.update?.order;
+/** Returns the sign in the spec that a gap in a slot, or a different node, would do harm. */
+function disruptionReason(service: Service, replicas: number): string | undefined {
+  const { spec } = service;
   if (
     hostModePorts(spec).length > 0 ||
     spec.task.networks?.some(({ target }) => target === 'host') === true
@@ -68,13 +86,13 @@ function overlapReason({ spec }: Service, replicas: number): string | undefined 
   if (readinessCheckOf(spec)?.standbyExitCode !== undefined) {
     return 'standby';
   }
-  if (order === 'start-first') {
+  if (!stopsFirst(service)) {
     return undefined;
   }
   if (hasSlotIdentity(spec)) {
     return 'identity';
   }
-  return order === 'stop-first' && replicas === 1 ? 'singleton' : undefined;
+  return replicas === 1 ? 'singleton' : undefined;
 }
 
 function isUpdating(tx: ReadTx, service: Service): boolean {

@@ -19,7 +19,13 @@ import { planAutomatic, rebalanceStateOf } from './automatic.ts';
 import { planRebalance } from './plan.ts';
 
 const HOUR_MS = 3_600_000;
-const replicas = (count: number): Partial<ServiceSpec> => ({ mode: { type: 'replicated', replicas: count } });
+const replicas = (
+  count: number,
+  order: 'start-first' | 'stop-first' = 'start-first',
+): Partial<ServiceSpec> => ({
+  mode: { type: 'replicated', replicas: count },
+  update: { order },
+});
 
 /** All tasks start on node `a`, and then `b` and `c` return. */
 class Skewed extends VolumeCluster {
@@ -135,6 +141,42 @@ describe('a move', () => {
   });
 });
 
+describe('a stop-first move', () => {
+  const start = (): Skewed => {
+    const cluster = new Skewed(aSpec('web', replicas(3, 'stop-first')));
+    cluster.start();
+    return cluster;
+  };
+
+  test('keeps the old task if the new node rejects the new one', () => {
+    const cluster = start();
+    cluster.setStatus(cluster.moves[0]?.newTaskId, { state: 'rejected' });
+    cluster.finish();
+    expect(cluster.moves).toMatchObject([{ state: 'failed' }, { reason: 'earlierFailure' }]);
+    expect(cluster.view.get('task', cluster.moves[0]?.taskId ?? '')?.desiredState).toBe('running');
+  });
+
+  test('fails if the new task exits after the old one has stopped, and no other replica follows', () => {
+    const cluster = start();
+    cluster.settle(3);
+    cluster.step();
+    expect(cluster.moves).toMatchObject([{ state: 'stopping' }, { state: 'pending' }]);
+    cluster.setStatus(cluster.moves[0]?.newTaskId, { state: 'failed' });
+    cluster.finish();
+    expect(cluster.moves).toMatchObject([{ state: 'failed' }, { reason: 'earlierFailure' }]);
+    expect(cluster.nodesOf('web')).toHaveLength(3);
+  });
+
+  test('stops nothing while another replica is down', () => {
+    const cluster = start();
+    cluster.settle(3);
+    cluster.setStatus(cluster.moves[1]?.taskId, { state: 'failed' });
+    cluster.step();
+    expect(cluster.moves[0]).toMatchObject({ state: 'skipped', reason: 'degraded' });
+    expect(cluster.view.get('task', cluster.moves[0]?.taskId ?? '')?.desiredState).toBe('running');
+  });
+});
+
 describe('the automatic mode', () => {
   test('waits for stable nodes, and keeps the hourly budget', () => {
     const cluster = new Skewed(aSpec('web', replicas(6)));
@@ -177,6 +219,7 @@ describe('a task stays', () => {
     ['volume', withMounts('x', [{ type: 'volume', target: '/data' }])],
     ['hostData', withMounts('x', [mount('/srv', { type: 'bind' })])],
     ['optedOut', aSpec('x', { labels: { 'skep.rebalance': 'false' } })],
+    ['singleton', aSpec('x')],
     ['singleton', aSpec('x', { update: { order: 'stop-first' } })],
     [
       'standby',
@@ -193,7 +236,7 @@ describe('a task stays', () => {
 
   test('if its service becomes a stop-first singleton after the plan', () => {
     const pinned = aSpec('pinned', { ...replicas(4), labels: { 'skep.rebalance': 'false' } });
-    const cluster = new Skewed(aSpec('x'), pinned);
+    const cluster = new Skewed(aSpec('x', replicas(1)), pinned);
     cluster.run((tx) => startRebalance(tx, {}, cluster));
     cluster.run((tx) =>
       updateService(tx, { service: 'x', spec: aSpec('x', { update: { order: 'stop-first' } }) }),
@@ -274,7 +317,7 @@ describe('a plan', () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const random = new Prng(seed);
       const [nodeCount, count] = [2 + random.nextInt(6), 1 + random.nextInt(20)];
-      const singles = Array.from({ length: count }, (_, index) => aSpec(`s${String(index)}`));
+      const singles = Array.from({ length: count }, (_, index) => aSpec(`s${String(index)}`, replicas(1)));
       const specs = kind === 'one service' ? [aSpec('web', replicas(count))] : singles;
       const { moves, nodes } = planRebalance(
         populate(nodeCount, specs, () => random.nextInt(1 + random.nextInt(nodeCount))).view,

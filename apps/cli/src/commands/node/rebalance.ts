@@ -32,7 +32,7 @@ To exclude a service: swarm service update --rebalance false SERVICE`;
 export function registerRebalance(program: Command): void {
   program
     .command('rebalance [service...]')
-    .description('move tasks to even out the nodes, starting each new task before the old one stops')
+    .description('move tasks to even out the nodes, in the update order of each service')
     .examples(
       'swarm rebalance --dry-run',
       'swarm rebalance web api',

@@ -11,7 +11,7 @@ import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-s
 import { deploy, nodesOf } from './testing/cluster-helpers.ts';
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 
-/** Starts to rebalance six tasks from one node to three. The first two moves are in flight, and two are pending. */
+/** Starts to rebalance six tasks from one node to three. Two of the four moves are in flight, or one with stop-first. */
 function startMoves(order: 'start-first' | 'stop-first') {
   const cluster = new MiniCluster();
   const join = (nodeId: string): void => {
@@ -119,8 +119,23 @@ describe.each(['start-first', 'stop-first'] as const)('with the update order %s'
   );
 });
 
-test.each([0, 30, 1000, 5300])('all moves complete across a failover after %i ms', (afterMs) => {
+test.each([0, 30, 300, 5300])('stop-first moves never overlap, across a failover after %i ms', (afterMs) => {
   const { cluster, id, run, pass } = startMoves('stop-first');
+  const counts = new Set<number>();
+  cluster.check = () =>
+    counts.add(cluster.view.tasksByService(id).filter(({ status }) => status.state === 'running').length);
+  pass(afterMs);
+  cluster.loops.stop();
+  cluster.pass(10_000);
+  cluster.loops.start();
+  pass(30_000);
+  expect(run().moves.map(({ state }) => state)).toEqual(Array.from({ length: 4 }, () => 'completed'));
+  expect(counts).toEqual(new Set([5, 6]));
+  expect(nodesOf(cluster, id)).toEqual(['n1', 'n1', 'n2', 'n2', 'n3', 'n3']);
+});
+
+test.each([0, 30, 1000, 5300])('start-first moves complete across a failover after %i ms', (afterMs) => {
+  const { cluster, id, run, pass } = startMoves('start-first');
   const servingCounts = new Set<number>();
   cluster.check = () => servingCounts.add(new Set(cluster.running(id).map(({ slot }) => slot)).size);
   pass(afterMs);
