@@ -1,10 +1,19 @@
-import { compareTaskStates, isLostTask, slotOrNodeOf, type Task } from '@skep/model';
+import {
+  compareTaskStates,
+  constraintSubject,
+  constraintsOf,
+  isLostTask,
+  matchesConstraint,
+  slotOrNodeOf,
+  type Node,
+  type Task,
+} from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { isHealthy, type SimContainer } from '../swarm/sim-engine.ts';
 import { RequestedStops } from './requested-stops.ts';
-import { RolloutStops } from './rollout-stops.ts';
+import { RolloutStops, mustStopFirst } from './rollout-stops.ts';
 
 interface TrackedTask {
   task: Task;
@@ -25,7 +34,7 @@ const describe = (task: Task): string =>
 
 /**
  * anytime_healthyTaskStays: a healthy container is stopped only if a user asked for it, or its replacement serves.
- * {@link RolloutStops} has the exceptions for rollouts.
+ * {@link RolloutStops} has the exceptions for rollouts, and {@link isHandedOver} those for other stop-first replacements.
  * anytime_originalIsKept: after a short interruption the replacement is stopped, not the original.
  *
  * A stop is judged when it is committed, because it can reach the node much later. It fails the run when an engine
@@ -37,6 +46,8 @@ export class AnytimeHealthyTaskStays {
   readonly #tasks = new Map<string, TrackedTask>();
   readonly #requested = new RequestedStops();
   readonly #rollouts = new RolloutStops();
+  /** Tasks whose node has stopped matching their constraints. A replacement that serves takes precedence over them. */
+  readonly #excluded = new Set<string>();
   readonly #areAbsencesShort: boolean;
   #starts = 0;
 
@@ -67,6 +78,9 @@ export class AnytimeHealthyTaskStays {
   onApplied(tx: ReadTx, { events }: AppliedEntry): void {
     this.#requested.onApplied(tx, events);
     for (const event of events) {
+      if (event.kind === 'node' && event.new !== undefined) {
+        excludedTasks(tx, event.new).forEach(({ id }) => this.#excluded.add(id));
+      }
       // A one-off task ends with the stream of its client.
       if (event.kind === 'task' && event.new !== undefined && event.new.oneOff === undefined) {
         this.#tasks.set(event.id, { ...this.#tasks.get(event.id), task: event.new });
@@ -114,8 +128,9 @@ export class AnytimeHealthyTaskStays {
     if (!isHealthy(container) || this.#requested.covers(tx, task) || this.#rollouts.covers(tx, task)) {
       return 'justified';
     }
-    // The stop of its target is judged instead.
-    if (task.targetTaskId !== undefined && !isKept(tx.get('task', task.targetTaskId))) {
+    // The stop of a sidecar's target is judged instead.
+    const followsTarget = task.targetTaskId !== undefined && !isKept(tx.get('task', task.targetTaskId));
+    if (followsTarget || isHandedOver(tx, task)) {
       return 'justified';
     }
     const slot = [...this.#tasks.values()].filter(
@@ -133,7 +148,10 @@ export class AnytimeHealthyTaskStays {
       task.status.state === 'running' &&
       slot.indexOf(tracked) < slot.indexOf(substitute) &&
       hasStartedBefore(tracked, substitute);
-    const isMoved = slot.some((each) => each.task.replaces === task.id) || this.#rollouts.isOutdated(task);
+    const isMoved =
+      slot.some((each) => isSuccessorOf(task, each.task)) ||
+      this.#excluded.has(task.id) ||
+      this.#rollouts.isOutdated(task);
     return this.#areAbsencesShort && isOriginal && !isMoved && substitute.task.status.state !== 'complete'
       ? new Violation(
           'anytime_originalIsKept',
@@ -141,6 +159,30 @@ export class AnytimeHealthyTaskStays {
         )
       : 'justified';
   }
+}
+
+const excludedTasks = (tx: ReadTx, node: Node): Task[] =>
+  tx
+    .tasksByNode(node.id)
+    .filter(({ spec }) =>
+      constraintsOf(spec.placement).some((each) => !matchesConstraint(each, constraintSubject(node))),
+    );
+
+/** Whether a task was created for a rebalance of another one, or because the node of that one has stopped matching. */
+const isSuccessorOf = (old: Task, task: Task): boolean =>
+  task.replaces === old.id ||
+  (old.status.reason?.code === 'sched.constraint' && (task.generation ?? 0) > (old.generation ?? 0));
+
+/** Whether the replacement of a stop-first task was prepared, and only waits for this stop. */
+function isHandedOver(tx: ReadTx, old: Task): boolean {
+  const service = tx.get('service', old.serviceId);
+  const isPrepared = (task: Task): boolean =>
+    task.desiredState === 'ready' && compareTaskStates(task.status.state, 'ready') >= 0;
+  return (
+    service !== undefined &&
+    mustStopFirst(service) &&
+    tx.tasksBySlot(old.serviceId, old.slot).some((task) => isSuccessorOf(old, task) && isPrepared(task))
+  );
 }
 
 /** Whether a task serves, or has completed its job. The leader cannot know of an exit that has not been reported yet. */

@@ -1,9 +1,16 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { RebalanceController } from '@skep/controlplane/rebalance';
 import type { Prng } from '@skep/kernel';
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Mount, type NodeDescription, type Task } from '@skep/model';
+import {
+  SESSION_LEVEL,
+  SESSION_LEVEL_LABEL,
+  compareTaskStates,
+  type Mount,
+  type NodeDescription,
+  type Task,
+} from '@skep/model';
 import type { RebalanceRun, RebalanceSettings } from '@skep/model/rebalance';
-import { rebalanceStateOf } from '@skep/orchestrator';
+import { isActive, rebalanceStateOf } from '@skep/orchestrator';
 import { Violation } from '@skep/orchestrator/checkers';
 import { updateNode } from '@skep/orchestrator/control/node';
 import { cancelRebalance, startRebalance } from '@skep/orchestrator/control/rebalance';
@@ -23,6 +30,8 @@ import { plantedPorts } from './rebalance-plants.ts';
 
 /** A run is shorter than an hour, so the hourly budget applies to all of it. */
 const SETTINGS: RebalanceSettings = { isAutomatic: true, maxConcurrent: 2, maxPerHour: 3, stableMs: 1000 };
+const TYPO = 'typo';
+const CONSTRAINTS = [`node.labels.tier != ${TYPO}`];
 const DATA: Mount = { type: 'bind', source: '/srv', target: '/data' };
 
 /** A swarm scenario with frequent failovers. */
@@ -41,10 +50,10 @@ export const REBALANCE_EXTENSIONS: Extensions = {
   'rebalance users': (context) => new RebalanceExtension(context),
 };
 
-/** Runs the automatic mode, while users drain nodes briefly, and start and cancel rebalances. */
+/** Runs the automatic mode, while users drain and mislabel nodes briefly, and start and cancel rebalances. */
 class RebalanceExtension implements WorldExtension {
   readonly #world: SwarmWorld;
-  readonly figures = { movesStarted: 0, automaticMoves: 0, movesCompleted: 0 };
+  readonly figures = { movesStarted: 0, automaticMoves: 0, movesCompleted: 0, excludedStops: 0 };
   readonly #random: Prng;
   readonly #plant: Plant | undefined;
   /** The run after the latest committed entry. */
@@ -62,13 +71,17 @@ class RebalanceExtension implements WorldExtension {
 
   /** Writes the settings without validation, because the managers have not reported their levels yet. */
   setUp(tx: WriteTx): void {
-    for (const [name, mounts] of [
-      ['www', []],
-      ['store', [DATA]],
+    for (const [name, mounts, order] of [
+      ['www', [], 'start-first'],
+      ['worker', [], 'stop-first'],
+      ['store', [DATA], 'stop-first'],
     ] as const) {
-      const task = { container: { image: 'good:1', mounts: [...mounts] } };
+      const task = {
+        container: { image: 'good:1', mounts: [...mounts] },
+        placement: { constraints: CONSTRAINTS },
+      };
       const mode = { type: 'replicated', replicas: 4 } as const;
-      createService(tx, { name, mode, task, update: { monitorNs: 1e9 } }, { newId: () => name });
+      createService(tx, { name, mode, task, update: { monitorNs: 1e9, order } }, { newId: () => name });
     }
     for (const { id } of tx.list('cluster')) {
       tx.patch('cluster', id, { rebalance: { settings: SETTINGS, startedAtMs: [], failures: [] } });
@@ -88,6 +101,13 @@ class RebalanceExtension implements WorldExtension {
       const { nodeId } = random.pick(world.hosts);
       send(setAvailability(nodeId, 'drain'));
       world.queue.after(2000, () => send(setAvailability(nodeId, 'active')));
+    });
+    schedulePoisson(schedule, 3, () => {
+      const nodeIds = (random.chance(0.3) ? world.hosts : [random.pick(world.hosts)]).map(
+        ({ nodeId }) => nodeId,
+      );
+      send(setTier(nodeIds, TYPO));
+      world.queue.after(10_000, () => world.guard(world.requests.command(setTier(nodeIds, 'web'))));
     });
     schedulePoisson(schedule, 6, () => {
       const id = `run-${String(world.queue.nowMs)}`;
@@ -114,6 +134,7 @@ class RebalanceExtension implements WorldExtension {
           this.#checkStart(tx, event.new, run);
         } else if (event.old.desiredState === 'running' && event.new.desiredState === 'shutdown') {
           this.#checkStop(tx, event.new);
+          this.#checkExclusion(tx, event.new);
         }
       }
     }
@@ -141,13 +162,31 @@ class RebalanceExtension implements WorldExtension {
   #checkStop(tx: ReadTx, { id, serviceId, slot, status }: Task): void {
     const isMoving =
       this.#run?.moves.some(({ taskId, state }) => taskId === id && state === 'starting') === true;
-    if (!isMoving || serviceId !== 'www' || status.state !== 'running' || status.reason !== undefined) {
+    if (
+      !isMoving ||
+      !['www', 'worker'].includes(serviceId) ||
+      status.state !== 'running' ||
+      status.reason !== undefined
+    ) {
       return;
     }
     this.figures.movesCompleted += 1;
-    const tasks = tx.tasksBySlot(serviceId, slot);
-    if (!tasks.some((task) => task.desiredState === 'running' && task.status.state === 'running')) {
-      throw new Violation('anytime_movingSlotHasRunningTask', `task ${id} stops before its replacement runs`);
+    if (!hasReplacement(tx, serviceId, slot)) {
+      throw new Violation(
+        'anytime_movingSlotHasRunningTask',
+        `task ${id} stops before its replacement is ready`,
+      );
+    }
+  }
+
+  #checkExclusion(tx: ReadTx, { id, serviceId, slot, status, spec }: Task): void {
+    const isOwn = spec.placement?.constraints?.[0] === CONSTRAINTS[0];
+    if (!isOwn || status.state !== 'running' || status.reason?.code !== 'sched.constraint') {
+      return;
+    }
+    this.figures.excludedStops += 1;
+    if (!hasReplacement(tx, serviceId, slot)) {
+      throw new Violation('anytime_excludedTaskStays', `task ${id} stops before its replacement is ready`);
     }
   }
 
@@ -156,6 +195,23 @@ class RebalanceExtension implements WorldExtension {
       ? { property: 'eventually_rebalanceEnds', text: `rebalance ${this.#run.id} is still running` }
       : undefined;
   }
+}
+
+/** Whether a task of a slot has started, or with stop-first is prepared. It may have failed since the decision. */
+function hasReplacement(tx: ReadTx, serviceId: string, slot: number): boolean {
+  const state = tx.get('service', serviceId)?.spec.update?.order === 'start-first' ? 'running' : 'ready';
+  return tx
+    .tasksBySlot(serviceId, slot)
+    .some((task) => isActive(task) && compareTaskStates(task.status.state, state) >= 0);
+}
+
+function setTier(nodeIds: readonly string[], tier: string): Command {
+  return (tx) =>
+    nodeIds
+      .flatMap((id) => tx.get('node', id) ?? [])
+      .map(({ id, spec }) =>
+        updateNode(tx, { node: id, spec: { ...spec, labels: { ...spec.labels, tier } } }),
+      );
 }
 
 function setAvailability(node: string, availability: 'active' | 'drain'): Command {

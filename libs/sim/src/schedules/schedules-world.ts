@@ -1,5 +1,5 @@
 import { defined, type Prng } from '@skep/kernel';
-import { SCHEDULE_LABELS, runsInProgress, type Service, type ServiceSpec } from '@skep/model';
+import { SCHEDULE_LABELS, runsInProgress, type Service, type ServiceSpec, type Task } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import { cancelRun, resumeSchedule, runNow, suspendSchedule } from '@skep/orchestrator/control/schedule';
 import { createService, restartService, updateService } from '@skep/orchestrator/control/service';
@@ -11,6 +11,7 @@ import type { Command } from '../swarm/requests.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
 import type { SwarmWorld, ExtensionContext, Extensions } from '../swarm/swarm-world.ts';
+import { NO_REPAIR_LABEL } from '../swarm/workload.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
 
 const CRONS = ['*/5 * * * * *', '*/10 * * * * *'] as const;
@@ -35,6 +36,15 @@ const JOBS = [
   jobSpec(EXCLUSIVE_JOB, 'forbid', 'crash:1', ONCE),
   jobSpec('everywhere', 'forbid', 'done:1', { type: 'global-job' }),
 ];
+
+/** A job without a schedule or a limit. The cluster converges only if it gives up. */
+const UNLIMITED_JOB: ServiceSpec = {
+  name: 'unlimited',
+  labels: { [NO_REPAIR_LABEL]: 'true' },
+  mode: ONCE,
+  task: { container: { image: 'crash:1' }, restart: { delayNs: 1e8 } },
+};
+const DEFAULT_RETRIES = 3;
 
 /** A swarm scenario with frequent failovers and clock jumps. */
 export function drawSchedulesScenario(random: Prng): SwarmScenario {
@@ -87,7 +97,7 @@ class SchedulesExtension implements WorldExtension {
     return (tx) => {
       const job = tx.get('service', spec.name);
       if (job === undefined) {
-        JOBS.forEach((each) => createService(tx, each, { newId: () => each.name }));
+        [...JOBS, UNLIMITED_JOB].forEach((each) => createService(tx, each, { newId: () => each.name }));
       } else {
         change(tx, job);
       }
@@ -124,6 +134,7 @@ class SchedulesExtension implements WorldExtension {
         this.#onService(event.new, event.old?.schedule?.runCount ?? 0);
       }
       const task = event.kind === 'task' && event.op === 'create' ? event.new : undefined;
+      checkRetries(task);
       if (
         task !== undefined &&
         JOBS.some(({ name }) => name === task.serviceId) &&
@@ -172,6 +183,12 @@ class SchedulesExtension implements WorldExtension {
     return stalled === undefined
       ? undefined
       : { property: 'eventually_schedulesContinue', text: `${stalled} starts no run` };
+  }
+}
+
+function checkRetries(task: Task | undefined): void {
+  if (task?.serviceId === UNLIMITED_JOB.name && (task.restarts?.count ?? 0) > DEFAULT_RETRIES) {
+    throw new Violation('anytime_jobRetriesAreLimited', `task ${task.id} exceeds the default retries`);
   }
 }
 
