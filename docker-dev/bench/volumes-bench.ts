@@ -178,7 +178,15 @@ class VolumeBench {
           stopGracePeriodNs: 60e9,
           mounts: [
             { type: 'volume', source: name, target: '/data' },
-            { type: 'bind', source: this.#scratch, target: '/scratch' },
+            {
+              type: 'volume',
+              source: `${name}-scratch`,
+              target: '/scratch',
+              volume: {
+                labels: { 'skep.disposable': 'true' },
+                driver: { name: 'local', options: { type: 'none', o: 'bind', device: this.#scratch } },
+              },
+            },
           ],
         },
         placement: { constraints: ['node.hostname == h1'] },

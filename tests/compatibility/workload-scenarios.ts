@@ -207,7 +207,7 @@ export const WORKLOAD_SCENARIOS: readonly Scenario[] = [
       expect(await call('downloadVolumeFile', file)).toEqual([1]);
       expect((await call('listVolumeFiles', volume)).items).toMatchObject([{ name: 'file' }]);
       await call('downloadVolume', volume);
-      await call('removeVolume', volume);
+      await call('removeVolume', { ...volume, query: { ...query, force: true } });
 
       await vi.waitFor(async () => {
         const { nodes } = await call('pullImage', { body: { image: fixture.image, nodes: ['h2'] } });

@@ -70,6 +70,8 @@ beforeAll(async () => {
     'service create --name db --failover automatic --constraint node.role==worker --stop-signal KILL',
     ...['--restart-max-attempts', '1', '--restart-delay', '10m'],
     ...['--env', 'WRITER={{.Node.Hostname}} {{.Task.ID}}'],
+    // All hosts of the lab see this directory, but each takes it for its own disk.
+    ...['--label', 'skep.disposable=true'],
     ...['--mount', `type=bind,source=${sharedDirectory()},target=/shared`],
     ...[fixture.image, 'sh', '-c', 'while true; do echo "$WRITER" >> /shared/log; sleep 0.05; done'],
   );

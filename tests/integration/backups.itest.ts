@@ -103,7 +103,7 @@ test('backs up selected volumes and restores them to the same or another node', 
   await fixture.dockerOk('h1', 'service', 'rm', 'busy');
   await waitUntil(
     'the volume is removed',
-    async () => (await fixture.docker('h2', 'volume', 'rm', 'data')).exitCode === 0,
+    async () => (await fixture.docker('h2', 'volume', 'rm', '--force', 'data')).exitCode === 0,
     WAIT,
   );
   expect(await fixture.swarmOk('h3', 'backup', 'restore-volume', 'data')).toMatch(

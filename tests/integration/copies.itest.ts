@@ -116,7 +116,7 @@ test('a recovery finds the backup from before the last move', async () => {
   expect(stderr).toContain('on h3 may be newer than the backup');
   expect(exitCode, stderr).toBe(0);
   await expectData('moved', 'h1');
-  await swarm('volume', 'rm', DATA, '--node', 'h3');
+  await swarm('volume', 'rm', '--force', DATA, '--node', 'h3');
 });
 
 test('a directory that was emptied starts again only on request', async () => {

@@ -66,7 +66,10 @@ export function databaseStack({
         command: shell(client(transactionsPerSecond)),
         stop_signal: 'SIGKILL',
         volumes: [...HOST_MOUNTS, `${logDirectory}:/log`],
-        deploy: { placement: { constraints: ['node.hostname == h1'] } },
+        deploy: {
+          labels: { 'skep.disposable': 'true' },
+          placement: { constraints: ['node.hostname == h1'] },
+        },
       },
     },
     volumes: { data: {} },

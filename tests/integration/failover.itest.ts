@@ -48,7 +48,7 @@ test('a worker protects a bound volume, with and without a leader', async () => 
   await fixture.swarmOk('h1', 'service scale db=0');
   await expect.poll(removal, POLL).toContain('in use by service db');
   expect((await fixture.swarm('h3', 'volume rm kept')).stderr).toContain('in use by service db');
-  const request = { method: 'DELETE', path: '/api/v1/volumes/kept?node=h3&force=false' };
+  const request = { method: 'DELETE', path: '/api/v1/volumes/kept?node=h3' };
   await expect(mustCall(lab.host('h1').paths.apiSocket, request)).rejects.toThrow('in use by service db');
   await fixture.dockerOk('h3', 'volume prune --all --force');
   await fixture.dockerOk('h3', 'run --rm --volume standalone:/data', fixture.image, 'true');

@@ -53,7 +53,12 @@ export async function releaseLab(lab: Lab, options: UpOptions): Promise<void> {
     const isEmpty = async (): Promise<boolean> =>
       ((await get(paths.dockerSocket, '/containers/json?all=1')) as readonly unknown[]).length === 0;
     await waitUntil(`${paths.name} has no containers`, isEmpty, WAIT);
-    await mustCall(paths.dockerSocket, { method: 'POST', path: '/volumes/prune?filters={"all":["true"]}' });
+    const { Volumes } = (await get(paths.dockerSocket, '/volumes')) as {
+      Volumes: { Name: string; Driver: string }[];
+    };
+    for (const { Name } of Volumes.filter(({ Driver }) => Driver === 'local')) {
+      await mustCall(paths.dockerSocket, { method: 'DELETE', path: `/volumes/${Name}?force=true` });
+    }
   }
   await lab.waitReady(options.hosts);
   writeFileSync(markerOf(lab.paths.name), describeLab(options));

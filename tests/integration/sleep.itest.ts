@@ -64,7 +64,7 @@ const shop = () => ({
 /** The task fails while this file exists. The hosts of a lab share the folder. */
 const faultFile = (): string => join(fixture.folder, 'fault');
 
-test('idle services fall asleep, but not those with requests or an anonymous volume', async () => {
+test('idle services fall asleep, also with an anonymous volume, but not those with requests', async () => {
   const commands = [
     ...['get', 'many', 'next', 'failed', 'manual', 'leader'].map((name) =>
       app.deployCommand(name, { web: web(name) }),
@@ -93,12 +93,10 @@ test('idle services fall asleep, but not those with requests or an anonymous vol
   }
   await expect.poll(async () => outcomesOf(await app.request('h2', 'busy.test')), WAIT).toEqual(['200 v1']);
   const responses = await app.during(['h2'], 'busy.test', () =>
-    untilAsleep('get_web', 'shop_web', 'shop_db', 'broken_web'),
+    untilAsleep('get_web', 'shop_web', 'shop_db', 'broken_web', 'scratch_web'),
   );
   expect(outcomesOf(responses)).toEqual(['200 v1']);
   expect(new Set(responses.map(({ task }) => task)).size).toBe(1);
-  expect(await isAsleep('scratch_web')).toBe(false);
-  expect(await swarm('why scratch_web')).toContain('anonymous volumes');
   expect(await swarm('service ls')).toMatch(/get_web .*0\/0 \(sleeping\)/);
   expect(await swarm('stack ls')).toMatch(/shop .*0\/0 \(sleeping\)/);
   expect(await swarm('why get_web')).toContain('sleeping until the next request');

@@ -42,6 +42,7 @@ import { storedLogOf } from './container/logs/log-settings.ts';
 import { HealthMonitor } from './container/monitor/health-monitor.ts';
 import { OomMonitor } from './container/monitor/oom-monitor.ts';
 import { mountSecretsRoot } from './container/mounts/managed-files.ts';
+import { SlotVolumes } from './container/mounts/slot-volumes.ts';
 import { logFileBytes } from './container/moved-logs.ts';
 import { ensureInitLayer } from './container/rootfs/init-layer.ts';
 import { VolumeFreezer } from './container/volume-freezer.ts';
@@ -126,6 +127,7 @@ export class Engine implements EngineApi {
   readonly execs: ExecApi;
   readonly volumes: LocalVolumes;
   readonly freezer: VolumeFreezer;
+  readonly slotVolumes: SlotVolumes;
   readonly events: EventApi;
   readonly #context: EngineContext;
   readonly #lifecycle: ContainerLifecycle;
@@ -178,6 +180,7 @@ export class Engine implements EngineApi {
     this.execs = execs;
     this.volumes = context.volumes;
     this.freezer = new VolumeFreezer(context, this.#lifecycle);
+    this.slotVolumes = new SlotVolumes(context, this.#lifecycle);
     this.events = context.events;
     this.#logs = new LogRotation((containerId, err) => {
       context.log.warn({ err, containerId }, 'failed to rotate a container log');

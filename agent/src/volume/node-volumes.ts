@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import type { Readable } from 'node:stream';
 
 import { SwarmError, errorMessage, type Timers } from '@skep/kernel';
@@ -18,6 +19,7 @@ import type { VolumeDetails } from '../engine/api/volume-api.ts';
 import type { Engine } from '../engine/engine.ts';
 import { describeCopy, isWithin, sourcesOf } from '../engine/volume/copies/copy-names.ts';
 import { findDirectory, listDirectories } from '../engine/volume/local/directory/directory-views.ts';
+import { isLocalDataPath } from '../engine/volume/local/directory/local-data-paths.ts';
 import type { NodeRoute } from '../images/peer-image-server.ts';
 import { runBackupHook } from './backup-hook.ts';
 import { CopyMonitor } from './copy-monitor.ts';
@@ -35,7 +37,7 @@ import { VolumeInventory } from './volume-inventory.ts';
 type Request = VolumeRequest | VolumeSetRequest;
 
 export interface NodeVolumesOptions {
-  readonly engine: Pick<Engine, 'volumes' | 'containers' | 'execs' | 'events' | 'freezer'>;
+  readonly engine: Pick<Engine, 'volumes' | 'containers' | 'execs' | 'events' | 'freezer' | 'slotVolumes'>;
   readonly nodeId: () => string;
   readonly identity: () => Promise<NodeTls>;
   /** The port that serves {@link NodeVolumes.route}; undefined if it is closed. */
@@ -47,6 +49,7 @@ export interface NodeVolumesOptions {
 /** The volumes of this node as part of a cluster: inventory, replication, moves, snapshots, restores and imports. */
 export class NodeVolumes {
   readonly route: NodeRoute;
+  readonly slots: Engine['slotVolumes'];
   readonly imports: Pick<VolumeImports, 'list' | 'write'>;
   readonly #options: NodeVolumesOptions;
   readonly #sync = new TreeSync();
@@ -71,6 +74,7 @@ export class NodeVolumes {
       this.report();
     });
     this.#options = options;
+    this.slots = engine.slotVolumes;
     this.#store = store;
     this.#source = new TransferSource({
       volumes,
@@ -174,6 +178,19 @@ export class NodeVolumes {
       );
     this.#tracking = Promise.all([this.#tracking, ...tracked]).then(() => undefined);
     await Promise.all(tracked);
+  }
+
+  /** Tracks the host paths that hold data on a local disk, and returns them. A path within another one is left out. */
+  async trackLocalPaths(sources: readonly string[]): Promise<string[]> {
+    const { directories, root } = this.#options.engine.volumes;
+    const valid = sources.filter((path) => NodeVolume.shape.name.safeParse(path).success);
+    const isLocal = await Promise.all(
+      valid.map((path) => isLocalDataPath(directories.paths, path, dirname(root))),
+    );
+    const local = valid.filter((_, at) => isLocal[at]);
+    const outermost = local.filter((path) => !local.some((other) => other !== path && isWithin(path, other)));
+    await this.track(outermost);
+    return outermost;
   }
 
   /**

@@ -135,8 +135,6 @@ export class HostQueryHandler {
       }
       case 'imageTags':
         return listImageTags(images, query);
-      case 'imageVolumes':
-        return this.#imageVolumes(query);
       case 'removeImage': {
         const { untagged, deleted } = await images.remove(query.image, { force: query.force });
         return { untagged: [...untagged], deleted: [...deleted] };
@@ -239,19 +237,6 @@ export class HostQueryHandler {
   async #probes(container: string): Promise<HostResponse<'probes'>> {
     const { state } = await this.#engine.containers.inspect(container);
     return (state.health?.log ?? []).map((probe) => ({ ...probe }));
-  }
-
-  async #imageVolumes({
-    image,
-    logins,
-    isLocalOnly,
-  }: RequestOf<'imageVolumes'>): Promise<HostResponse<'imageVolumes'>> {
-    const { images } = this.#engine;
-    const paths =
-      isLocalOnly === true || (await images.has(image))
-        ? (await images.inspect(image)).config.volumes
-        : await tryCredentials(logins.map(defined), (login) => images.registryVolumes(image, login));
-    return { paths: [...paths] };
   }
 
   async #images(): Promise<HostImage[]> {

@@ -156,7 +156,7 @@ test('a plan with resolveImage never contacts no registry, and the next plan doe
   cluster.first.streams = (request) => {
     const question =
       request.kind === 'host' && request.open.kind === 'host' ? request.open.question : undefined;
-    if (question !== undefined && !(question.ask === 'imageVolumes' && question.isLocalOnly === true)) {
+    if (question !== undefined) {
       remote.push(question.ask);
     }
     const stream = new FakeStream();
@@ -167,7 +167,7 @@ test('a plan with resolveImage never contacts no registry, and the next plan doe
   await api.call('planStack', { params, body: { source, resolveImage: 'never' } });
   expect(remote).toEqual([]);
   await api.call('planStack', { params, body: { source } });
-  expect(remote).toEqual(expect.arrayContaining(['imageVolumes', 'resolveImage']));
+  expect(remote).toEqual(expect.arrayContaining(['resolveImage']));
 });
 
 test('listing tags requires the permissions for deploying the image', async () => {

@@ -77,16 +77,6 @@ const addCopy = (name: string, service?: string): unknown =>
     }),
   );
 
-test('the VOLUME of an image is looked up once, on new agents, and warns in the plan and the response', async () => {
-  respond = (hostRequest) =>
-    'isLocalOnly' in hostRequest ? new SwarmError('not_found', 'no such image') : { paths: ['/pg'] };
-  const plan = await api.call('createPlan', { body: { kind: 'service', spec: specOf('pg:1') } });
-  expect(plan.warnings).toMatchObject([{ code: 'volume_anonymous' }]);
-  const { warnings } = await api.call('createService', { body: specOf('pg:1') });
-  expect(warnings).toEqual([plan.warnings[0]?.message]);
-  expect(requests.map(({ nodeId }) => nodeId)).toEqual(['one', 'one']);
-});
-
 test('a node that does not respond does not fail a change', async () => {
   respond = () => undefined;
   expect(await api.call('createService', { body: specOf('pg:1') })).not.toHaveProperty('warnings');
@@ -115,6 +105,35 @@ test('a deploy reports shared volumes once, and the volumes of services that it 
   expect(await deploy(`a: ${user}, b: ${user}`)).toEqual([expect.stringContaining('s_a, s_b share')]);
   addCopy('s_data', 's_a');
   expect(await deploy('c: {image: web}')).toContainEqual(expect.stringContaining('s_data stays on one'));
+});
+
+test('a bound copy, the only copy and the volume of a plugin are removed only by force', async () => {
+  const mounts = [{ type: 'volume', source: 'bound', target: '/data' } as const];
+  await api.call('createService', { body: specOf('pg:1', { mounts }) });
+  addCopy('bound', 'db');
+  ['only', 'shared'].forEach((name) => addCopy(name));
+  cluster.commit((tx) =>
+    tx.patch('volume', 'one/shared', { observed: { storage: 'network', copyId: 'c', hasData: true } }),
+  );
+  const shared = {
+    name: 'shared',
+    driver: 'rclone',
+    createdAtMs: 1,
+    labels: {},
+    isAnonymous: false,
+    usedBy: [],
+  };
+  respond = ({ ask }) => (ask === 'volumes' ? [shared] : null);
+  const removed = () => requests.filter(({ ask }) => ask === 'removeVolume');
+  for (const [volume, risk] of Object.entries({ bound: 'service db', only: 'only copy', shared: 'rclone' })) {
+    requests = [];
+    await expect(api.call('removeVolume', { params: { volume }, query: { node: 'one' } })).rejects.toThrow(
+      risk,
+    );
+    expect(removed()).toEqual([]);
+    await api.call('removeVolume', { params: { volume }, query: { node: 'one', force: true } });
+    expect(removed()).toHaveLength(1);
+  }
 });
 
 const builtImage = (name: string) => ({

@@ -470,7 +470,6 @@ export {
 export { FailoverOverrides, FailoverSettings, failoverSettingsOf } from './failover.ts';
 export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './peer-discovery.ts';
 export { rebalanceChoiceOf } from './rebalance-label.ts';
-export { STARTED_WITH_ANONYMOUS_VOLUMES, hasAnonymousVolumes } from './legacy-status.ts';
 export { isAnonymousVolumeName } from './anonymous-volume.ts';
 export { IPV6_DISABLED_LABEL, IPV6_MTU_MIN, dualStackOf, isIpv6Pool, type DualStack } from './dual-stack.ts';
 export { CaRotation, CaRotationResult, ClusterCa, ExternalCaUrls } from './cluster-ca.ts';

@@ -68,6 +68,8 @@ export const NodeStatus = z.strictObject({
   isHeld: z.boolean().optional(),
   /** The node is down, and a user has confirmed that nothing runs on it. */
   isPoweredOff: z.boolean().optional(),
+  /** The node has announced that it leaves the cluster, which removes its task containers. */
+  hasLeft: z.boolean().optional(),
 });
 export type NodeStatus = z.infer<typeof NodeStatus>;
 
@@ -100,6 +102,11 @@ export const Node = z.strictObject({
   hasEncryptedLinks: z.literal(true).optional(),
   /** The last source address of its sessions that the node has not reported itself. */
   natAddr: z.string().optional(),
+  /**
+   * Present once a second host has used the node's identity. `addr` is the source address of the host that had the session.
+   * The `rejected` addresses get none until an administrator accepts them.
+   */
+  clones: z.strictObject({ addr: z.string(), rejected: z.array(z.string()) }).optional(),
   certificate: z
     .strictObject({
       issuedAtMs: z.int(),

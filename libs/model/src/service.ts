@@ -266,6 +266,11 @@ export const Service = z.strictObject({
   hasExclusiveSidecar: z.literal(true).optional(),
   /** Recorded by every deploy. Until then, restrictions that could break the running application do not apply. */
   hasSafeDefaults: z.literal(true).optional(),
+  /**
+   * The data that its slots are bound to although the spec does not name it: the mount points of anonymous volumes, and
+   * the sources of bind mounts. It is derived from the volume records.
+   */
+  foundData: z.strictObject({ volumes: z.array(z.string()), paths: z.array(z.string()) }).optional(),
   handover: DomainHandover.optional(),
   updateStatus: UpdateStatus.optional(),
   stagedUpdate: StagedUpdate.optional(),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import { LOCAL_DATA_MAX } from './found-data.ts';
 import { objectMetaShape } from './meta.ts';
 import { OneOff } from './one-off.ts';
 import { GenericResource } from './resources.ts';
@@ -38,6 +39,8 @@ export const TaskStatus = z.strictObject({
   ports: z.strictObject({ listening: z.array(z.int()).max(2048), exposed: z.int().optional() }).optional(),
   /** The result of a running task's readiness check. Only a task that is `ready` gets traffic. */
   readiness: z.enum(['ready', 'failing', 'standby']).optional(),
+  /** The anonymous volumes with data and the writable host paths that the task uses on the node's own disks. */
+  localData: z.array(z.string().max(4096)).max(LOCAL_DATA_MAX).optional(),
 });
 export type TaskStatus = z.infer<typeof TaskStatus>;
 
@@ -95,7 +98,7 @@ export const Task = z.strictObject({
   loop: CrashLoop.optional(),
   /** Distinguishes tasks with the same slot and spec version: a draining task and its replacement, or concurrent runs. */
   generation: z.int().positive().optional(),
-  /** The task was shut down because its stack was stopped, so its slot is refilled whatever the restart policy is. */
+  /** The task was shut down because its stack was stopped, or to start again with its data, so its slot is refilled whatever the restart policy is. */
   isInterrupted: z.boolean().optional(),
   /**
    * When the task was given up because its node was down. While this is set, the desired state `shutdown` is provisional:

@@ -2,6 +2,7 @@
 import { runsOncePerSlot } from './at-most-once.ts';
 import type { Mount } from './container-spec.ts';
 import { dataDirectoryOf } from './data-directories.ts';
+import { foundMountsOf } from './found-data.ts';
 import { hasPeerDiscovery } from './peer-discovery.ts';
 import type { Service, ServiceSpec, UpdateConfig } from './service.ts';
 import { isSidecar } from './sidecar.ts';
@@ -9,7 +10,10 @@ import { mountStorageOf, needsExclusiveWriter } from './volume-storage.ts';
 
 type Order = NonNullable<UpdateConfig['order']>;
 export type RolloutPhase = 'update' | 'rollback';
-export type OrderSource = Pick<Service, 'spec' | 'lastGood' | 'prefersStartFirst' | 'hasExclusiveSidecar'>;
+export type OrderSource = Pick<
+  Service,
+  'spec' | 'lastGood' | 'prefersStartFirst' | 'hasExclusiveSidecar' | 'foundData'
+>;
 
 /** Whether a task and its replacement mount the same data. It avoids `volumeClaimsOf`, which needs the template engine. */
 function isShared({ type, source = '' }: Mount, { labels }: ServiceSpec): boolean {
@@ -25,6 +29,13 @@ function hasExclusiveVolume(spec: ServiceSpec): boolean {
       mount.readOnly !== true &&
       isShared(mount, spec) &&
       needsExclusiveWriter(mountStorageOf(mount, spec.labels), spec),
+  );
+}
+
+/** Returns the anonymous volumes and host paths with data that two tasks of a slot must not write at the same time. */
+export function exclusiveFoundMounts({ spec, foundData }: Pick<Service, 'spec' | 'foundData'>): Mount[] {
+  return foundMountsOf(spec.task.container.mounts, foundData).filter((mount) =>
+    needsExclusiveWriter(mountStorageOf(mount, spec.labels), spec),
   );
 }
 
@@ -55,20 +66,20 @@ export function hasExclusiveResource(spec: ServiceSpec): boolean {
 
 /** Returns the order of a phase that names none. A resource that the last good revision lacks is not contended. */
 export function defaultOrderOf(
-  { spec, lastGood, prefersStartFirst }: OrderSource,
+  { spec, lastGood, prefersStartFirst, foundData }: OrderSource,
   phase: RolloutPhase,
 ): Order {
   const mayOverlap =
     prefersStartFirst === true &&
-    !mustNotOverlap(spec) &&
+    !mustNotOverlap(spec, foundData) &&
     (phase === 'update' || spec.update?.order !== 'stop-first') &&
     !(hasExclusiveResource(spec) && hasExclusiveResource(lastGood?.spec ?? spec));
   return mayOverlap ? 'start-first' : 'stop-first';
 }
 
 /** Whether two tasks of a slot must never run at the same time. */
-export const mustNotOverlap = (spec: ServiceSpec): boolean =>
-  runsOncePerSlot(spec) || hasExclusiveVolume(spec);
+export const mustNotOverlap = (spec: ServiceSpec, foundData?: Service['foundData']): boolean =>
+  runsOncePerSlot(spec) || hasExclusiveVolume(spec) || exclusiveFoundMounts({ spec, foundData }).length > 0;
 
 /** Returns the order that is in effect. It is `stop-first`, whatever the spec says, if two tasks must not overlap. */
 export function updateOrderOf(
@@ -79,5 +90,7 @@ export function updateOrderOf(
   const order = service.spec[phase]?.order ?? (isFull ? 'stop-first' : defaultOrderOf(service, phase));
   // Two tasks of a sidecar would listen on the same ports.
   const isForSidecar = service.hasExclusiveSidecar === true || isSidecar(service.spec);
-  return order === 'start-first' && (isForSidecar || mustNotOverlap(service.spec)) ? 'stop-first' : order;
+  return order === 'start-first' && (isForSidecar || mustNotOverlap(service.spec, service.foundData))
+    ? 'stop-first'
+    : order;
 }

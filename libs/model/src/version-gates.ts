@@ -53,7 +53,7 @@ export const VERSION_GATES = {
   remoteDockerClients: { session: 9 },
   /** Port forwarding and file copies. */
   taskStreams: { session: 9 },
-  /** `STARTED_WITH_ANONYMOUS_VOLUMES`. */
+  /** A task's status shows its anonymous volumes. */
   anonymousVolumeStatus: { session: 9 },
   /** The host request `imageTags`. */
   imageTags: { session: 9 },

@@ -1,7 +1,8 @@
 import { isSwarmError, sha256Hex } from '@skep/kernel';
 
 import type { Mount } from './container-spec.ts';
-import { dataDirectoryOf } from './data-directories.ts';
+import { dataDirectoryOf, normalizeHostPath } from './data-directories.ts';
+import { foundMountsOf, slotVolumeName, slotVolumePrefix, type FoundData } from './found-data.ts';
 import type { Labels } from './meta.ts';
 import { STACK_LABEL } from './stack-label.ts';
 import { expandTemplate, type TemplateContext } from './task-template.ts';
@@ -26,6 +27,8 @@ export interface VolumeClaim {
   readonly isExternal: boolean;
   /** The name has a template such as `{{.Node.Hostname}}`. */
   readonly isPerNode: boolean;
+  /** The spec does not name it: it is an anonymous volume or a plain host path. See `Service.foundData`. */
+  readonly isFound?: true;
   readonly mount: Mount;
 }
 
@@ -35,20 +38,24 @@ export interface VolumeClaimant {
   readonly serviceName: string;
   readonly serviceLabels: Labels | undefined;
   readonly mounts: readonly Mount[] | undefined;
+  readonly foundData?: FoundData | undefined;
   readonly slot: number;
   readonly node?: { readonly id: string; readonly hostname: string } | undefined;
 }
 
 const NO_CLAIMS: readonly VolumeClaim[] = [];
 
-/** The named volumes and data directories of a task, one claim for each name. */
+/** The volumes and data directories of a task, one claim for each name. */
 export function volumeClaimsOf(claimant: VolumeClaimant): readonly VolumeClaim[] {
-  if (claimant.mounts === undefined) {
+  if (claimant.mounts === undefined && claimant.foundData === undefined) {
     return NO_CLAIMS;
   }
   const claims = new Map<string, VolumeClaim>();
-  for (const mount of claimant.mounts) {
-    const claim = claimOf(mount, claimant);
+  const declared = (claimant.mounts ?? []).map((mount) => claimOf(mount, claimant));
+  const found = foundMountsOf(claimant.mounts, claimant.foundData).map((mount) =>
+    foundClaimOf(mount, claimant),
+  );
+  for (const claim of [...declared, ...found]) {
     if (claim !== undefined && claims.get(claim.name)?.isWritable !== true) {
       claims.set(claim.name, claim);
     }
@@ -74,6 +81,20 @@ function claimOf(mount: Mount, claimant: VolumeClaimant): VolumeClaim | undefine
     isPerNode: mount.type === 'volume' && source.isPerNode,
     mount,
   };
+}
+
+function foundClaimOf(mount: Mount, claimant: VolumeClaimant): VolumeClaim | undefined {
+  const { serviceName, serviceLabels, slot } = claimant;
+  const storage = mountStorageOf(mount, serviceLabels);
+  const claim = { storage, isWritable: true, isExternal: false, isFound: true, mount } as const;
+  if (mount.type === 'volume') {
+    const name = slotVolumeName(slotVolumePrefix(serviceName, slot), mount.target);
+    return name === undefined ? undefined : { ...claim, name, isPerNode: false };
+  }
+  const source = expandSource(mount.source ?? '', claimant);
+  return source === undefined || dataDirectoryOf(source.name, serviceLabels) !== undefined
+    ? undefined
+    : { ...claim, name: normalizeHostPath(source.name), isPerNode: source.isPerNode };
 }
 
 /** Both `swarm stack deploy` and `docker stack deploy` put the stack's label on every volume that is not external. */

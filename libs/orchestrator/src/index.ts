@@ -129,6 +129,7 @@ export { isTaskCurrent } from './tasks/spec-change.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
 export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';
 export { adoptTasks, restoreBindings } from './volumes/adopt.ts';
+export { recordFoundData, syncFoundData } from './volumes/found-data.ts';
 export { evictionOf, heldNodeOf } from './volumes/holds.ts';
 export {
   RESERVATION_MS,
@@ -140,7 +141,14 @@ export {
   unsearchedDirectories,
   type Inventory,
 } from './volumes/inventory.ts';
-export { boundVolumes, neededVolumeNames, volumeNeeds, type VolumeNeed } from './volumes/needed-volumes.ts';
+export {
+  boundVolumes,
+  isOnlyCopy,
+  neededVolumeNames,
+  removalRisk,
+  volumeNeeds,
+  type VolumeNeed,
+} from './volumes/needed-volumes.ts';
 export {
   assertNotInTransfer,
   canTransfer,

@@ -238,6 +238,7 @@ const PHRASES: Readonly<Record<string, Localized>> = {
   'heartbeat.use': text('Call the heartbeat URL', 'Appeler l’URL de heartbeat'),
   'in.sign': text('Sign in', 'Se connecter'),
   'node.failover': text('Fail over a node', 'Basculer un nœud'),
+  'node.accept': text('Accept the clone of a node', 'Accepter le clone d’un nœud'),
   'node.powered-off': text('Confirm that a node is powered off', 'Confirmer qu’un nœud est éteint'),
   'node.join': text('Join the cluster', 'Rejoindre le cluster'),
   'out.sign': text('Sign out', 'Se déconnecter'),

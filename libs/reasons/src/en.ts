@@ -164,7 +164,7 @@ export const en = {
     'node.diskPressureInodes':
       'The disk of {node} ({path}) uses {inodePercent}% of its inodes. The node accepts no new tasks.',
     'node.cloned':
-      'Two hosts use the identity of node {node}: {addr} is connected, and {cloneAddr} is rejected as a clone.',
+      'Two hosts use the identity of node {node}: {addr} is accepted, and {cloneAddr} is rejected as a clone.',
     'manager.lost': 'Manager {node} is unreachable. Remaining fault tolerance: {tolerance}.',
     'manager.lostLast': 'Manager {node} is unreachable. The cluster cannot tolerate another manager failure.',
     'cluster.quorum':
@@ -318,7 +318,8 @@ export const en = {
       'Remove unused containers, images and volumes on {node}, or enlarge the disk. Run this command on the host to see its disk usage.',
     'node.imageGcFailed':
       'Remove the images, containers and volumes on {node} that you no longer need, or enlarge the disk.',
-    'node.cloned': 'Run this command on the cloned host to leave the cluster, then join it as a new node.',
+    'node.cloned':
+      'Run this command on the cloned host to leave the cluster, then join it as a new node. If the original is lost, use swarm node accept instead.',
     'manager.lost': 'Bring the host back online, or replace it with another manager.',
     'cluster.quorum':
       'Restart the unreachable managers, or repair the network. If they are still running, they may have a quorum: do not force a new cluster.',

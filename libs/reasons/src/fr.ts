@@ -165,7 +165,7 @@ export const fr: Texts = {
     'node.diskPressureInodes':
       'Le disque de {node} ({path}) utilise {inodePercent} % de ses inodes. Le nœud n’accepte plus de nouvelles tâches.',
     'node.cloned':
-      'Deux hôtes utilisent l’identité du nœud {node} : {addr} est connecté, et {cloneAddr} est refusé comme clone.',
+      'Deux hôtes utilisent l’identité du nœud {node} : {addr} est accepté, et {cloneAddr} est refusé comme clone.',
     'manager.lost': 'Le manager {node} est injoignable. Tolérance aux pannes restante : {tolerance}.',
     'manager.lostLast':
       'Le manager {node} est injoignable. Le cluster ne tolère plus aucune panne de manager.',
@@ -331,7 +331,7 @@ export const fr: Texts = {
     'node.imageGcFailed':
       'Supprimez les images, conteneurs et volumes de {node} dont vous n’avez plus besoin, ou agrandissez le disque.',
     'node.cloned':
-      'Lancez cette commande sur l’hôte cloné pour quitter le cluster, puis ajoutez-le comme nouveau nœud.',
+      'Lancez cette commande sur l’hôte cloné pour quitter le cluster, puis ajoutez-le comme nouveau nœud. Si l’original est perdu, utilisez plutôt swarm node accept.',
     'manager.lost': 'Remettez l’hôte en ligne, ou remplacez-le par un autre manager.',
     'cluster.quorum':
       'Redémarrez les managers injoignables, ou réparez le réseau. S’ils fonctionnent encore, ils ont peut-être le quorum : ne forcez pas un nouveau cluster.',

@@ -3,6 +3,8 @@ const NEXT = 'Deploy the service again.';
 /** Texts about the restrictions that wait for the next deploy of a service. */
 export const safeDefaultsEn = {
   effects: {
+    'safeDefault.localData':
+      'Each task will stay on the node that has the files of its host paths and anonymous volumes.',
     'safeDefault.metadata':
       'The tasks will no longer reach the metadata service of a cloud, unless skep.network.allow-metadata is true.',
     'safeDefault.internalNetworks':
@@ -10,6 +12,8 @@ export const safeDefaultsEn = {
     'safeDefault.dns': 'The tasks will no longer resolve outside names, because allow-to is none.',
   },
   problems: {
+    'safeDefault.localData':
+      '{self} can start on another node without the files of its host paths or anonymous volumes until its next deploy.',
     'safeDefault.internalNetworks':
       '{self} has only internal networks, but can reach the internet until its next deploy.',
     'safeDefault.dns':
@@ -17,6 +21,7 @@ export const safeDefaultsEn = {
     'safeDefault.metadata': '{self} can reach the metadata service of a cloud until its next deploy.',
   },
   next: {
+    'safeDefault.localData': NEXT,
     'safeDefault.internalNetworks': NEXT,
     'safeDefault.dns': NEXT,
     'safeDefault.metadata': NEXT,

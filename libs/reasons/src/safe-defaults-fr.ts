@@ -3,6 +3,8 @@ const NEXT = 'Redéployez le service.';
 /** Texts about the restrictions that wait for the next deploy of a service. */
 export const safeDefaultsFr = {
   effects: {
+    'safeDefault.localData':
+      'Chaque tâche restera sur le nœud qui a les fichiers de ses chemins d’hôte et de ses volumes anonymes.',
     'safeDefault.metadata':
       'Les tâches n’auront plus accès au service de métadonnées du cloud, sauf si skep.network.allow-metadata vaut true.',
     'safeDefault.internalNetworks':
@@ -10,6 +12,8 @@ export const safeDefaultsFr = {
     'safeDefault.dns': 'Les tâches ne résoudront plus les noms externes, car allow-to vaut none.',
   },
   problems: {
+    'safeDefault.localData':
+      '{self} peut démarrer sur un autre nœud sans les fichiers de ses chemins d’hôte ou de ses volumes anonymes jusqu’à son prochain déploiement.',
     'safeDefault.internalNetworks':
       '{self} n’a que des réseaux internes, mais accède à Internet jusqu’à son prochain déploiement.',
     'safeDefault.dns':
@@ -18,6 +22,7 @@ export const safeDefaultsFr = {
       '{self} a accès au service de métadonnées du cloud jusqu’à son prochain déploiement.',
   },
   next: {
+    'safeDefault.localData': NEXT,
     'safeDefault.internalNetworks': NEXT,
     'safeDefault.dns': NEXT,
     'safeDefault.metadata': NEXT,

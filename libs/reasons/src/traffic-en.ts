@@ -8,8 +8,6 @@ export const trafficEn = {
       'The canary of {self} stays at {weight}%: it has too few successful responses, or its results are too close to a limit.',
     'service.sleep.noDomain':
       '{self} never sleeps, because no service of its stack has both a domain and the label skep.sleep.',
-    'service.sleep.anonymousVolume':
-      '{self} stays awake, because a new task would lose the data of its anonymous volumes.',
     'service.sleep.tooLarge':
       '{self} never sleeps, because more than 100 services of its stack have the label skep.sleep.',
     'service.sleep.oldProxy': '{self} stays awake, because a proxy node is too old to hold requests.',
@@ -20,7 +18,6 @@ export const trafficEn = {
     'service.awaitingPromotion': 'Test it, then promote it or roll back.',
     'service.canaryUnproven': 'Check its results. Then wait for more traffic, promote it or roll back.',
     'service.sleep.noDomain': 'Set the label on the service that has the domain.',
-    'service.sleep.anonymousVolume': 'Mount a named volume there, or set the label skep.disposable.',
     'service.sleep.tooLarge': 'Split the stack.',
     'service.sleep.oldProxy': 'Upgrade all nodes.',
   },

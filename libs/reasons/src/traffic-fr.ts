@@ -8,8 +8,6 @@ export const trafficFr = {
       'Le canary de {self} reste à {weight} % : il a trop peu de réponses réussies, ou ses résultats sont trop proches d’une limite.',
     'service.sleep.noDomain':
       '{self} ne se met jamais en veille, car aucun service de sa stack n’a à la fois un domaine et le label skep.sleep.',
-    'service.sleep.anonymousVolume':
-      '{self} reste actif, car une nouvelle tâche perdrait les données de ses volumes anonymes.',
     'service.sleep.tooLarge':
       '{self} ne se met jamais en veille, car plus de 100 services de sa stack ont le label skep.sleep.',
     'service.sleep.oldProxy':
@@ -22,7 +20,6 @@ export const trafficFr = {
     'service.canaryUnproven':
       'Vérifiez ses résultats. Attendez ensuite plus de trafic, promouvez-le ou lancez un rollback.',
     'service.sleep.noDomain': 'Posez le label sur le service qui porte le domaine.',
-    'service.sleep.anonymousVolume': 'Montez-y un volume nommé, ou posez le label skep.disposable.',
     'service.sleep.tooLarge': 'Scindez la stack.',
     'service.sleep.oldProxy': 'Mettez à niveau tous les nœuds.',
   },

@@ -23,6 +23,7 @@ export const volumesEn = {
     'sched.volumeRestoring': 'Volume {volume} is being restored on {node}.',
     'sched.volumeSearching': 'Searching the nodes for {volume}.',
     'volume.transfer': 'Stopped while volume {volume} is transferred to {node}.',
+    'volume.found': 'Stopped because the previous task left data in {volume}.',
     'volume.replaced': 'Stopped because another copy replaced volume {volume} on {node}.',
     'volume.failover': 'Started on {node} without the data of volume {volume}, which is on {from}.',
     'volume.removed': 'Volume {volume} was removed from {node}. New tasks start without its data.',
@@ -61,6 +62,7 @@ export const volumesEn = {
     'sched.volumeSearching':
       'Wait for all nodes to respond. If this takes too long, check for nodes that are down.',
     'volume.transfer': 'No action is needed. A new task starts when the transfer finishes.',
+    'volume.found': 'No action is needed. A new task starts with that data.',
     'volume.replaced': 'No action is needed. A new task starts on the current copy.',
     'volume.failover':
       'When {from} is available, select its copy to get the data back. To make tasks wait for their data, run “swarm update --volume-failover=false”.',

@@ -26,6 +26,7 @@ export const volumesFr = {
     'sched.volumeRestoring': 'Le volume {volume} est en cours de restauration sur {node}.',
     'sched.volumeSearching': 'Recherche de {volume} sur les nœuds.',
     'volume.transfer': 'Arrêtée pendant le transfert du volume {volume} vers {node}.',
+    'volume.found': 'Arrêtée, car la tâche précédente a laissé des données dans {volume}.',
     'volume.replaced': 'Arrêtée, car une autre copie a remplacé le volume {volume} sur {node}.',
     'volume.failover': 'Démarré sur {node} sans les données du volume {volume}, qui est sur {from}.',
     'volume.removed':
@@ -66,6 +67,7 @@ export const volumesFr = {
     'sched.volumeSearching':
       'Attendez la réponse de tous les nœuds. Si l’attente se prolonge, vérifiez qu’aucun nœud n’est hors ligne.',
     'volume.transfer': 'Aucune action n’est requise. Une nouvelle tâche démarre à la fin du transfert.',
+    'volume.found': 'Aucune action n’est requise. Une nouvelle tâche démarre avec ces données.',
     'volume.replaced': 'Aucune action n’est requise. Une nouvelle tâche démarre sur la copie à jour.',
     'volume.failover':
       'Quand {from} sera disponible, sélectionnez sa copie pour retrouver les données. Pour que les tâches attendent leurs données, lancez « swarm update --volume-failover=false ».',

@@ -92,14 +92,6 @@ export const HostRequest = z.discriminatedUnion('ask', [
     ask: z.literal('hasProgram'),
     names: z.array(z.string().regex(/^[a-z][a-z0-9-]{0,99}$/)).max(4),
   }),
-  /** The `VOLUME` paths of an image, from the node or else its registry. Only for agents with the gate `volumeInventory`. */
-  z.strictObject({
-    ask: z.literal('imageVolumes'),
-    image: z.string().min(1).max(1024),
-    logins: z.array(RegistryCredentials).max(10),
-    /** Fail instead of contacting the registry. */
-    isLocalOnly: z.boolean().optional(),
-  }),
   z.strictObject({ ask: z.literal('removeImage'), image: z.string().min(1).max(1024), force: z.boolean() }),
   z.strictObject({
     ask: z.literal('removeVolume'),
@@ -253,7 +245,6 @@ export const HOST_RESPONSES = {
       .array(z.object({ payloadType: z.string().optional(), payload: z.string(), signature: z.string() }))
       .max(64),
   }),
-  imageVolumes: z.object({ paths: z.array(z.string()) }),
   removeImage: z.object({ untagged: z.array(z.string()), deleted: z.array(z.string()) }),
   removeVolume: z.null(),
   applyTrust: z.null(),

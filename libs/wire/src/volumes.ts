@@ -38,7 +38,7 @@ export const BoundVolumesRequest = z.object({ t: z.literal('boundVolumes') });
 export const BoundVolumesResponse = z.object({
   t: z.literal('volumeNames'),
   names: z.array(z.string()),
-  /** The volumes that only a forced removal may delete. Leaders up to 0.3.0 omit it. */
+  /** The volumes that only a forced removal may delete. One without services is the only copy of a removed service's data. Leaders up to 0.3.0 omit it. */
   bound: z.array(z.object({ name: z.string(), services: z.array(z.string()) })).optional(),
 });
 export type BoundVolumesResponse = z.infer<typeof BoundVolumesResponse>;

@@ -20,15 +20,14 @@ export const TRAFFIC_FAULTS: readonly Fault[] = [
     },
   },
   {
-    title: 'an anonymous volume keeps a service awake',
+    title: 'a service without a domain cannot sleep',
     check: 'sleep',
     controllers: ['SleepController'],
-    code: 'service.sleep.anonymousVolume',
+    code: 'service.sleep.noDomain',
     subject: 'awake',
     inject: async (cluster) => {
-      const flags = `${plainDomain('awake.example.com')} --sleep 1h --mount type=volume,target=/cache`;
-      await cluster.service('awake', flags, SERVE);
-      return () => cluster.swarm('service update --label-add skep.disposable=true awake');
+      await cluster.service('awake', '--sleep 1h', SERVE);
+      return () => cluster.swarm('service update --label-rm skep.sleep awake');
     },
   },
 ];

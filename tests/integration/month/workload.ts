@@ -226,7 +226,7 @@ export class Workload {
 
   async #remove(stack: string): Promise<void> {
     await this.#call('DELETE', `/stacks/${stack}`);
-    const request = { method: 'DELETE', path: `/api/v1/volumes/${stack}_data?node=h3` };
+    const request = { method: 'DELETE', path: `/api/v1/volumes/${stack}_data?node=h3&force=true` };
     const isRemoved = async (): Promise<boolean> => (await callSocket(this.#socket, request)).status === 200;
     await waitUntil(`the volume of ${stack} is removed`, isRemoved, WAIT);
   }

@@ -40,7 +40,12 @@ export function replicatedStack(image: string, logDirectory: string, settings: o
     update_config: { monitor: '1s' },
     restart_policy: { delay: '500ms' },
   };
-  const logged = [...HOST_MOUNTS, `${logDirectory}:/log`];
+  const logged = [...HOST_MOUNTS, 'log:/log'];
+  // All hosts of the lab see this directory, so it must not bind a task.
+  const log = {
+    driver_opts: { type: 'none', o: 'bind', device: logDirectory },
+    labels: { 'skep.disposable': 'true' },
+  };
   return JSON.stringify({
     services: {
       db: {
@@ -65,6 +70,6 @@ export function replicatedStack(image: string, logDirectory: string, settings: o
         deploy: { placement: { constraints: ['node.hostname == h1'] } },
       },
     },
-    volumes: { data: {}, lite: {}, counter: {} },
+    volumes: { data: {}, lite: {}, counter: {}, log },
   });
 }

@@ -59,5 +59,8 @@ function describeBinding(volume: VolumeDetails, bindings: Bindings | undefined):
       : undefined;
   }
   const services = bindings.bound.find(({ name }) => name === volume.name)?.services;
+  if (services?.length === 0) {
+    return 'volume is the only copy of the data of a former service; keep it';
+  }
   return services && `volume is in use by service ${services.join(', ')}; ${remedy}`;
 }

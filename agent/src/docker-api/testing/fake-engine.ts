@@ -107,10 +107,6 @@ export class FakeImages implements ImageApi {
     return { digest: await this.registryDigest(reference), signatures: [] };
   }
 
-  async registryVolumes(): Promise<readonly string[]> {
-    return [];
-  }
-
   async lastCopies(): ReturnType<ImageApi['lastCopies']> {
     return { ids: [], isConfirmed: true };
   }

@@ -180,8 +180,6 @@ export interface ImageApi {
     reference: string,
     options?: Pick<PullOptions, 'credentials'>,
   ): Promise<{ readonly digest: string; readonly signatures: CosignSignature[] }>;
-  /** The `VOLUME` paths of an image in its registry. No layer is downloaded. */
-  registryVolumes(reference: string, options?: Pick<PullOptions, 'credentials'>): Promise<readonly string[]>;
   /**
    * Returns the images that no registry has and whose copy on this node the cluster needs. Empty outside a cluster. If
    * no leader responds, `isConfirmed` is false and `ids` lists all images that no registry has.

@@ -41,6 +41,7 @@ import { withDefaultLogging, withUsableLogAttributes } from './config/log-config
 import { checkUserMode } from './config/userns-mode.ts';
 import { resolveImageMount } from './mounts/image-mounts.ts';
 import { storeFiles } from './mounts/managed-files.ts';
+import { keptVolumeOf } from './mounts/slot-volumes.ts';
 import { checkLinks } from './network/links.ts';
 import { mergeAttachments } from './network/references.ts';
 import { withInitLayer } from './rootfs/init-layer.ts';
@@ -329,8 +330,9 @@ async function resolveVolume(
   destination: string,
   config: ContainerConfig,
 ): Promise<ResolvedMount> {
-  const isAnonymous = mount.source === undefined || mount.source === '';
-  const volume = await context.volumes.createForMount(mount, config);
+  const source = keptVolumeOf(context, mount, config) ?? mount.source;
+  const isAnonymous = source === undefined || source === '';
+  const volume = await context.volumes.createForMount(defined({ ...mount, source }), config);
   return defined({
     type: 'volume',
     name: volume.name,

@@ -56,7 +56,7 @@ import type { ImageExchange } from './image-exchange.ts';
 import { addImageLayer } from './image-layer.ts';
 import { planRemoval } from './image-removal.ts';
 import { layerBytes, toImageDetails, toImageSummary } from './image-views.ts';
-import { platformsOf, registryVolumes } from './remote-config.ts';
+import { platformsOf } from './remote-config.ts';
 import { repoDigest } from './repo-digest.ts';
 import { withDownload } from './url-source.ts';
 
@@ -172,13 +172,6 @@ export class ImageManager implements ImageApi {
         platforms,
       };
     });
-  }
-
-  async registryVolumes(text: string, options: PullOptions = {}): Promise<readonly string[]> {
-    const reference = unwrap(parseReference(text));
-    return this.#withClient(reference, options, (client) =>
-      registryVolumes(client, reference, AbortSignal.timeout(CONFIG_TIMEOUT_MS)),
-    );
   }
 
   async registrySignatures(

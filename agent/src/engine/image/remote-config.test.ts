@@ -1,12 +1,12 @@
 import { MEDIA_TYPES, platformFromNodeArch } from '@skep/oci';
 import { expect, test } from 'vitest';
 
-import { registryVolumes } from './remote-config.ts';
+import { readRemoteImage } from './remote-config.ts';
 
 const digestOf = (digit: string): string => `sha256:${digit.repeat(64)}`;
 const entry = (digit: string, mediaType: string) => ({ mediaType, digest: digestOf(digit), size: 1 });
 
-test('the volumes of a multi-platform image come from the config for this host, without its layers', async () => {
+test('the config of a multi-platform image is read for one platform, without its layers', async () => {
   const platform = platformFromNodeArch(process.arch);
   const documents: Record<string, { readonly mediaType?: string; readonly [key: string]: unknown }> = {
     latest: {
@@ -30,10 +30,10 @@ test('the volumes of a multi-platform image come from the config for this host, 
     },
   };
   const read = (name: string): Buffer => Buffer.from(JSON.stringify(documents[name]));
-  const client: Parameters<typeof registryVolumes>[0] = {
+  const client: Parameters<typeof readRemoteImage>[0] = {
     getManifest: (name) =>
       Promise.resolve({ bytes: read(name), mediaType: documents[name]?.mediaType ?? '', digest: 'sha256:0' }),
     getDocument: (digest) => Promise.resolve(read(digest)),
   };
-  expect(await registryVolumes(client, {})).toEqual(['/data']);
+  expect((await readRemoteImage(client, {}, platform)).configBytes).toEqual(read(digestOf('2')));
 });

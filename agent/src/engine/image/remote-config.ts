@@ -3,7 +3,6 @@ import {
   choosePlatform,
   parseImageConfig,
   parseManifest,
-  platformFromNodeArch,
   type ImageConfig,
   type ImageIndex,
   type ImageManifest,
@@ -13,21 +12,6 @@ import {
 } from '@skep/oci';
 
 type ConfigReader = Pick<RegistryClient, 'getManifest' | 'getDocument'>;
-
-/** The `VOLUME` paths of an image in a registry, for the platform of this host. */
-export async function registryVolumes(
-  client: ConfigReader,
-  reference: Pick<ImageReference, 'digest' | 'tag'>,
-  signal?: AbortSignal,
-): Promise<readonly string[]> {
-  const { configBytes } = await readRemoteImage(
-    client,
-    reference,
-    platformFromNodeArch(process.arch),
-    signal,
-  );
-  return unwrap(parseImageConfig(configBytes)).volumes;
-}
 
 /** The manifest and configuration of an image in a registry. No layer is downloaded. */
 export async function readRemoteImage(

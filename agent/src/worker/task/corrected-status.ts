@@ -13,7 +13,9 @@ export function correctedStatus(
   const lead = compareTaskStates(own.state, stored.state);
   const isOutdated =
     isComplete &&
-    (lead > 0 || own.readiness !== stored.readiness || !isDeepEqual(own.container, stored.container));
+    (lead > 0 ||
+      own.readiness !== stored.readiness ||
+      !isDeepEqual([own.container, own.localData], [stored.container, stored.localData]));
   if (lead < 0 || !(isOutdated || isStatusStale(stored))) {
     return undefined;
   }

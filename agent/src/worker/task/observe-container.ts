@@ -1,10 +1,5 @@
-import { isAnonymousVolumeName } from '@skep/model';
-
 import type { ContainerSummary, ExitStatus } from '../../engine/api/container-api.ts';
 import type { ObservedContainer } from './task-machine.ts';
-
-const isAnonymousVolume = ({ type, name = '' }: ContainerSummary['mounts'][number]): boolean =>
-  type === 'volume' && isAnonymousVolumeName(name);
 
 /** Converts an engine listing to the input of the state machine. */
 export function observe(summary: ContainerSummary): ObservedContainer {
@@ -21,7 +16,6 @@ export function observe(summary: ContainerSummary): ObservedContainer {
         id,
         pid: state.pid,
         health: state.health?.status ?? 'none',
-        ...(summary.mounts.some(isAnonymousVolume) ? { hasAnonymousVolumes: true } : {}),
       };
     case 'removing':
     case 'exited':

@@ -1,12 +1,6 @@
 import { posix } from 'node:path';
 
-import {
-  isAnonymousVolumeName,
-  replicaStepsOf,
-  stepContainerOf,
-  type PreStartStep,
-  type Task,
-} from '@skep/model';
+import { replicaStepsOf, stepContainerOf, type PreStartStep, type Task } from '@skep/model';
 
 import type { MountPoint } from '../../engine/api/container-api.ts';
 import type { ContainerConfig, MountConfig } from '../../engine/api/container-config.ts';
@@ -40,7 +34,7 @@ export function mountsOfReplica(
   const byTarget = new Map(mounts.map((mount) => [posix.resolve(mount.target), mount]));
   for (const { type, name = '', destination } of points) {
     const mount = byTarget.get(destination) ?? { type: 'volume', target: destination };
-    if (type === 'volume' && mount.type === 'volume' && isAnonymousVolumeName(name)) {
+    if (type === 'volume' && mount.type === 'volume' && (mount.source ?? '') === '') {
       byTarget.set(destination, { ...mount, source: name });
     }
   }

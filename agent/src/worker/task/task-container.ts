@@ -27,6 +27,7 @@ import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../engine/api/task-label.ts'
 import { sharedWithSteps } from './replica-step-config.ts';
 import { toNamespaces, toResources, toSecurity } from './task-access.ts';
 import { injectedFilesOf, templateContextOf, type TaskNode, type Payloads } from './task-files.ts';
+import { slotPrefixOf } from './volume-fence.ts';
 
 const NS_PER_MS = 1_000_000;
 const NS_PER_SECOND = 1_000_000_000;
@@ -267,6 +268,7 @@ export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads
       logDriver === undefined ? undefined : defined({ driver: logDriver.name, options: logDriver.options }),
     hasClusterLogging: task.spec.logDriver === undefined && logDriver !== undefined ? true : undefined,
     needsGuard: task.isLeased,
+    slotVolumePrefix: slotPrefixOf(task),
     init: container.init,
     readOnlyRootfs: container.readOnly,
   });

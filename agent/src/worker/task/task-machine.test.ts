@@ -180,13 +180,6 @@ test('failedStatus rejects a task during preparation, and fails it during the st
   ).toMatchObject({ state: 'failed', reason: { code: 'start.runtime' } });
 });
 
-test.each(['starting', 'running'] as const)('a %s task reports its anonymous volumes once', (state) => {
-  const snapshot = situation(state, 'running', { ...running, hasAnonymousVolumes: true });
-  const status = { state: 'running', atMs: NOW, message: 'started with anonymous volumes' } as const;
-  expect(nextStep(snapshot)).toMatchObject({ kind: 'report', status });
-  expect(nextStep({ ...snapshot, status })).toEqual({ kind: 'wait' });
-});
-
 describe('a task with a lease', () => {
   test('does not start without it', () => {
     expect(nextStep(situation('ready', 'running', created, { lease: 'awaited' }))).toMatchObject({

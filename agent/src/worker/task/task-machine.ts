@@ -2,9 +2,7 @@ import { defined, isDeepEqual } from '@skep/kernel';
 import type { SwarmError } from '@skep/kernel';
 import {
   LEASE_EXPIRED_ERROR,
-  STARTED_WITH_ANONYMOUS_VOLUMES,
   compareTaskStates,
-  hasAnonymousVolumes,
   isTerminalState,
   replicaStepsOf,
   type ContainerStatus,
@@ -39,7 +37,6 @@ export type ObservedContainer =
       readonly id: string;
       readonly pid: number;
       readonly health: Health;
-      readonly hasAnonymousVolumes?: boolean;
     }
   | {
       readonly kind: 'exited';
@@ -308,14 +305,8 @@ function runningStep(snapshot: TaskSnapshot, health: Health): TaskStep {
     return snapshot.isStopping ? WAIT : { kind: 'stop' };
   }
   const { state, message, container } = snapshot.status;
-  const hasVolumes = snapshot.container.kind === 'running' && snapshot.container.hasAnonymousVolumes === true;
-  // A task that an older version started is reported again, so that no rebalance moves it.
-  const isOutdated = state === 'running' && hasVolumes && !hasAnonymousVolumes(snapshot.status);
-  if ((state === 'starting' && health !== 'starting') || isOutdated) {
-    return advance(snapshot, {
-      state: 'running',
-      message: hasVolumes ? STARTED_WITH_ANONYMOUS_VOLUMES : 'started',
-    });
+  if (state === 'starting' && health !== 'starting') {
+    return advance(snapshot, { state: 'running', message: 'started' });
   }
   // Reported once, so that clients can show that the task is waiting for its health check.
   if (state === 'starting' && container?.health !== 'starting') {

@@ -584,6 +584,34 @@ test('starts a task only after a removed task with the same volume has exited', 
   await until(() => newHost.reports.includes('running'));
 });
 
+const NO_COPIES: NonNullable<RunnerPorts['copies']> = {
+  fence: (_id, _claims, step) => step(),
+  track: () => Promise.resolve(),
+  trackLocalPaths: () => Promise.resolve([]),
+  slots: {
+    targetsOf: () => [],
+    keep: () => Promise.resolve({ names: [], hasOthers: false }),
+    busyVolume: () => undefined,
+    hasAnonymousData: () => Promise.resolve(false),
+  },
+};
+
+test('the last status of a task has the volume that it wrote while it stopped', async () => {
+  const task = { ...newTask('running'), spec: { container: { image: 'busybox@sha256:1' } } };
+  const host = new FakeHost();
+  const names: string[] = [];
+  const keep = () => Promise.resolve({ names: [...names], hasOthers: false });
+  const ports = { ...host.ports, copies: { ...NO_COPIES, slots: { ...NO_COPIES.slots, keep } } };
+  const runner = new TaskRunner(ports, { task, status: task.status, container: { kind: 'none' } });
+  runner.reconcile();
+  await until(() => runner.status.state === 'running');
+  expect(runner.status.localData).toBeUndefined();
+  names.push('db.1.anonymous.data');
+  runner.assign({ ...task, desiredState: 'shutdown' });
+  await until(() => runner.status.state === 'shutdown');
+  expect(runner.status.localData).toEqual(names);
+});
+
 test('waits without a pull or a container while a local volume is fenced', async () => {
   const volume = { labels: { 'skep.disposable': '' } };
   const mounts = [
@@ -599,7 +627,7 @@ test('waits without a pull or a container while a local volume is fenced', async
           new SwarmError('failed_precondition', `${claims.join()} is stale`, { details: { isFenced } }),
         )
       : step();
-  const ports = { ...host.ports, copies: { fence, track: () => Promise.resolve() } };
+  const ports = { ...host.ports, copies: { ...NO_COPIES, fence } };
   const runner = new TaskRunner(ports, { task, status: task.status, container: { kind: 'none' } });
   runner.reconcile();
   await until(() => runner.status.message === 'waiting: db is stale');

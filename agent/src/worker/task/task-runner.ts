@@ -18,6 +18,7 @@ import { ReplicaSteps } from './replica-steps.ts';
 import type { RunnerPorts } from './runner-ports.ts';
 import { startSlotsOf } from './start-slots.ts';
 import { StepRetries } from './step-retries.ts';
+import { TaskData } from './task-data.ts';
 import { injectedFilesOf } from './task-files.ts';
 import { TaskHooks } from './task-hooks.ts';
 import { TaskImages } from './task-images.ts';
@@ -57,6 +58,7 @@ export class TaskRunner {
   readonly #portWatcher: PortWatcher;
   readonly #probe: ReadinessProbe;
   readonly #steps: ReplicaSteps;
+  readonly #data: TaskData;
   #isRunning = false;
   #isDirty = false;
   #isClosed = false;
@@ -85,6 +87,7 @@ export class TaskRunner {
     this.#portWatcher = new PortWatcher(ports, () => this.reconcile());
     this.#probe = new ReadinessProbe(ports, () => this.reconcile());
     this.#steps = new ReplicaSteps(ports, () => this.#isClosed || this.#isObsolete());
+    this.#data = new TaskData(ports, this.#log, () => this.reconcile());
     if (options.container.kind === 'running') {
       this.#watch(options.container.id);
       void trackDirectories(ports, options.task);
@@ -172,6 +175,7 @@ export class TaskRunner {
     this.#images.close();
     this.#portWatcher.stop();
     this.#probe.stop();
+    this.#data.close();
   }
 
   #snapshot(): TaskSnapshot {
@@ -197,6 +201,12 @@ export class TaskRunner {
     while (!this.#isClosed) {
       this.#isDirty = false;
       const snapshot = this.#snapshot();
+      if (this.#data.isDue(snapshot)) {
+        if (await this.#data.check(snapshot)) {
+          this.#report(this.#status);
+        }
+        continue;
+      }
       const readiness = this.#portWatcher.follow(snapshot);
       const step = nextStep({ ...snapshot, readiness, probe: this.#probe.follow(snapshot) });
       if (step.kind === 'wait') {
@@ -243,7 +253,8 @@ export class TaskRunner {
     }
   }
 
-  #report(status: TaskStatus): void {
+  #report(next: TaskStatus): void {
+    const status = this.#data.withData(next);
     this.#log.debug({ from: this.#status.state, to: status.state, err: status.err }, 'task state changed');
     this.#status = status;
     if (isTerminalState(status.state)) {
@@ -340,9 +351,9 @@ export class TaskRunner {
       // The assignments that are being applied may also stop another task.
       await Promise.resolve();
     }
-    const busy = writers.busyVolume(this.#task, () => {
-      this.reconcile();
-    });
+    const busy =
+      writers.busyVolume(this.#task, () => this.reconcile()) ??
+      this.#data.busyVolume(this.#task, this.containerId ?? '');
     if (busy !== undefined) {
       this.#reportWait({ message: `waiting for the previous container that uses ${busy} to stop` });
       return false;

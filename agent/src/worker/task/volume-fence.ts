@@ -1,4 +1,12 @@
-import { isNodeLocal, volumeClaimsOf, type Task, type VolumeClaim } from '@skep/model';
+import {
+  DISPOSABLE_LABEL,
+  isLabelSet,
+  isNodeLocal,
+  volumeClaimsOf,
+  type Task,
+  type VolumeClaim,
+} from '@skep/model';
+import { slotVolumePrefix, type FoundData } from '@skep/model/found-data';
 import { replicationSettingsOf, wantsVolumeSet } from '@skep/model/replication';
 
 import type { NodeVolumes } from '../../volume/node-volumes.ts';
@@ -7,30 +15,46 @@ import type { TaskNode } from './task-files.ts';
 
 type Node = Pick<TaskNode, 'id' | 'hostname'>;
 
+type Copies = Pick<NodeVolumes, 'fence' | 'track' | 'trackLocalPaths'> & {
+  readonly slots: Pick<NodeVolumes['slots'], 'targetsOf' | 'keep' | 'busyVolume' | 'hasAnonymousData'>;
+};
+
 export interface FencePorts {
   /** Absent in a simulation. */
-  readonly copies?: Pick<NodeVolumes, 'fence' | 'track'> | undefined;
+  readonly copies?: Copies | undefined;
   readonly node: () => Node;
 }
 
 export function claimsOfTask(
   { serviceId, serviceName, labels, spec, slot }: Task,
   node: Node,
+  foundData?: FoundData,
 ): readonly VolumeClaim[] {
   return volumeClaimsOf({
     serviceId,
     serviceName,
     serviceLabels: labels,
     mounts: spec.container.mounts,
+    foundData,
     slot,
     node,
   });
 }
 
-const localClaims = (ports: FencePorts, task: Task): string[] =>
-  claimsOfTask(task, ports.node())
+/** Returns the prefix of the anonymous volumes that a task shares with its slot. Those of a job or one-off task end with it. */
+export function slotPrefixOf({ serviceName, slot, oneOff, jobIteration, labels }: Task): string | undefined {
+  return oneOff !== undefined || jobIteration !== undefined || isLabelSet(labels, DISPOSABLE_LABEL)
+    ? undefined
+    : slotVolumePrefix(serviceName, slot);
+}
+
+function localClaims(ports: FencePorts, task: Task): string[] {
+  const prefix = slotPrefixOf(task);
+  const volumes = (prefix === undefined ? undefined : ports.copies?.slots.targetsOf(prefix)) ?? [];
+  return claimsOfTask(task, ports.node(), { volumes, paths: [] })
     .filter(isNodeLocal)
     .map(({ name }) => name);
+}
 
 function setClaims(ports: FencePorts, task: Task): SetClaims | undefined {
   if (!wantsVolumeSet(task.labels)) {

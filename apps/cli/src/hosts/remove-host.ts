@@ -28,6 +28,8 @@ export interface RemovePlan {
   readonly isPurge: boolean;
   /** Does not wait for the tasks to be rescheduled. */
   readonly isForced: boolean;
+  /** The user confirms that nothing runs on the host. */
+  readonly isPoweredOff?: boolean;
   readonly report: (line: string) => void;
   /** Runs before the node is changed, and throws to abort. */
   readonly confirm?: (nodeId: string) => Promise<void>;
@@ -171,8 +173,9 @@ async function waitForDemotion(nodeId: string, { client }: Connection): Promise<
   }
 }
 
-async function removeNode(node: NodeView, { connection }: RemovePlan): Promise<void> {
-  const request = { params: { node: node.id }, query: { force: true } };
+async function removeNode(node: NodeView, { connection, isPoweredOff }: RemovePlan): Promise<void> {
+  const query = { force: true, ...(isPoweredOff === true && { poweredOff: true }) };
+  const request = { params: { node: node.id }, query };
   await retryWhileNoLeader(() => connection.client.call('removeNode', request)).catch(ignoreNotFound);
 }
 

@@ -124,6 +124,9 @@ function useNodeEntries(node: NodeRow) {
       : []),
     'line',
     ...(state === 'down' && !isPoweredOff ? [entry('poweredOff', <PowerOff size={14} />, write)] : []),
+    ...(state === 'down' && (node.clones?.rejected.length ?? 0) > 0
+      ? [entry('accept', <Shuffle size={14} />, write)]
+      : []),
     entry('remove', <Trash2 size={14} />, write),
   ] as const;
 }

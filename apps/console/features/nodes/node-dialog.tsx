@@ -24,12 +24,13 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { offerUndo } from '../undo/offer.ts';
 import { boundServices } from '../volumes/copies.ts';
+import { AcceptDialog } from './accept-dialog.tsx';
 import { DrainDialog } from './drain-dialog.tsx';
 import { FailoverDialog } from './failover-dialog.tsx';
 
 type SimpleAction = 'pause' | 'active' | 'promote' | 'demote' | 'remove';
 
-export type NodeAction = SimpleAction | 'drain' | 'failover' | 'poweredOff';
+export type NodeAction = SimpleAction | 'drain' | 'failover' | 'poweredOff' | 'accept';
 
 interface NodeDialogProps<Verb = NodeAction> {
   readonly verb: Verb;
@@ -40,7 +41,7 @@ interface NodeDialogProps<Verb = NodeAction> {
 async function apply(
   verb: SimpleAction,
   node: NodeRow,
-  isForced: boolean,
+  query: { readonly force?: true; readonly poweredOff?: true },
 ): Promise<{ readonly rev: number }> {
   const params = { node: node.id };
   switch (verb) {
@@ -52,7 +53,7 @@ async function apply(
     case 'demote':
       return call('demoteNode', { params });
     case 'remove':
-      return call('removeNode', { params, query: isForced ? { force: true } : {} });
+      return call('removeNode', { params, query });
   }
 }
 
@@ -64,10 +65,20 @@ const COMMANDS: Readonly<Record<SimpleAction, (name: string) => string>> = {
   remove: (name) => `swarm node rm ${name}`,
 };
 
+const flagsOf = (isForced: boolean, isPoweredOff: boolean): string =>
+  `${isForced ? ' --force' : ''}${isPoweredOff ? ' --powered-off' : ''}`;
+
+/** Whether the tasks of a node that is down may still run. */
+const mayStillRun = ({ status }: NodeRow, taskCount: number): boolean =>
+  status.state === 'down' && status.isPoweredOff !== true && taskCount > 0;
+
 /** Dialog that explains and confirms an action on a node. */
 export function NodeDialog({ verb, ...props }: NodeDialogProps) {
   if (verb === 'failover' || verb === 'poweredOff') {
     return <FailoverDialog verb={verb} {...props} />;
+  }
+  if (verb === 'accept') {
+    return <AcceptDialog {...props} />;
   }
   return verb === 'drain' ? <DrainDialog {...props} /> : <SimpleDialog verb={verb} {...props} />;
 }
@@ -78,9 +89,13 @@ function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
   const nodes = useRows('nodes');
   const tasks = useTasksOf('node', node.id).filter((task) => !isEnded(task));
   const [isForced, setForced] = useState(false);
+  const [isPoweredOff, setPoweredOff] = useState(false);
   const name = nodeName(node);
   const action = useMutation(async () => {
-    const { rev } = await apply(verb, node, isForced);
+    const { rev } = await apply(verb, node, {
+      ...(isForced && { force: true }),
+      ...(isPoweredOff && { poweredOff: true }),
+    });
     await waitForRevision(rev);
     onClose();
     if (verb === 'pause' || verb === 'active') {
@@ -105,7 +120,7 @@ function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
       tone={isLeaving ? 'danger' : 'primary'}
       blocked={refusal ?? unforced}
       action={action}
-      command={`${COMMANDS[verb](nodeRef(node, nodes))}${isForced ? ' --force' : ''}`}
+      command={`${COMMANDS[verb](nodeRef(node, nodes))}${flagsOf(isForced, isPoweredOff)}`}
       onClose={onClose}
     >
       {verb === 'remove' ? (
@@ -127,6 +142,9 @@ function SimpleDialog({ verb, node, onClose }: NodeDialogProps<SimpleAction>) {
       ) : null}
       {needsForce && refusal === undefined ? (
         <Checkbox label={t('force')} hint={t('forceHint')} checked={isForced} onChange={setForced} />
+      ) : null}
+      {verb === 'remove' && mayStillRun(node, tasks.length) ? (
+        <Checkbox label={t('powerOffChecked')} checked={isPoweredOff} onChange={setPoweredOff} />
       ) : null}
     </ActionDialog>
   );

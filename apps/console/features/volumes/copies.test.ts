@@ -2,14 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { VolumePlacementView, VolumeView } from '@skep/contract';
 
-import {
-  blockingContainers,
-  copyStateName,
-  isOnlyCopy,
-  mergeCopies,
-  restorePoints,
-  type VolumeCopy,
-} from './copies.ts';
+import { blockingContainers, copyStateName, mergeCopies, restorePoints, type VolumeCopy } from './copies.ts';
 
 const record = (node: string, part: Partial<VolumePlacementView> = {}): VolumePlacementView => ({
   name: 'data',
@@ -36,11 +29,6 @@ test('lists each copy once, including those that only the node or only the store
     ['anonymous', 'a', 'used', true],
     ['data', 'b', 'unavailable', false],
   ]);
-});
-
-test('a stale, empty or unreachable copy does not count as a second copy', () => {
-  const others = [{}, { state: 'stale' }, { hasData: false }, { nodeState: 'down' }] as const;
-  expect(others.map((part) => isOnlyCopy(copy, [record('b', part)]))).toEqual([false, true, true, true]);
 });
 
 test('offers backups from before a move, but not failed ones or those of another replica', () => {

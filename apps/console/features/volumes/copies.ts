@@ -1,7 +1,6 @@
 import type { VolumePlacementView, VolumeView } from '@skep/contract';
 import type { SavedVolume } from '@skep/model';
 import { hasDataOf } from '@skep/model/backup-origin';
-import { isNodeLocal } from '@skep/model/volume-storage';
 import type { ViewState } from '@skep/reasons';
 
 import { bestByName, type Backup } from '../backups/backup-state.ts';
@@ -84,16 +83,6 @@ export function otherCopies(
   placements: readonly VolumePlacementView[],
 ): readonly VolumePlacementView[] {
   return placements.filter(({ name, nodeId }) => name === copy.name && nodeId !== copy.nodeId);
-}
-
-/** Whether no reachable node has another current copy with data. */
-export function isOnlyCopy({ placement }: VolumeCopy, others: readonly VolumePlacementView[]): boolean {
-  return (
-    placement !== undefined &&
-    isNodeLocal(placement) &&
-    placement.hasData !== false &&
-    others.every((other) => other.state === 'stale' || other.hasData !== true || isNodeLost(other))
-  );
 }
 
 export interface RestorePoint {

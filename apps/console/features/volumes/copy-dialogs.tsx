@@ -13,7 +13,7 @@ import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { useBytesText } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
-import { boundServices, isOnlyCopy } from './copies.ts';
+import { boundServices } from './copies.ts';
 import { CopyActionDialog, type CopyDialogProps } from './copy-action-dialog.tsx';
 import { CopyWarning } from './copy-cells.tsx';
 import { RestoreDialog } from './restore-dialog.tsx';
@@ -129,7 +129,7 @@ function RemovalWarnings({ copy, others }: Pick<CopyDialogProps, 'copy' | 'other
       {standbys.length === 0 ? null : (
         <Banner tone="bad">{t('standbysDeleted', { list: standbys.join(', ') })}</Banner>
       )}
-      {isOnlyCopy(copy, others) ? (
+      {copy.placement?.isOnlyCopy === true ? (
         <Banner tone={backup === undefined ? 'bad' : 'warn'}>
           {backup === undefined ? t('onlyCopy') : t('onlyCopyWithBackup', { at: backup.atMs })}
         </Banner>
@@ -158,8 +158,11 @@ function RemoveDialog({ copy, others, onClose, onDone }: CopyDialogProps) {
       command={`swarm volume rm ${name} --node ${node}`}
       onClose={onClose}
       act={async () => {
-        // The confirmation covers a binding only if the dialog has shown it.
-        const force = boundServices(copy.placement).length > 0;
+        // The confirmation covers a risk only if the dialog has shown it.
+        const force =
+          boundServices(copy.placement).length > 0 ||
+          copy.placement?.isOnlyCopy === true ||
+          isPluginDriver(host?.driver);
         await call('removeVolume', { params: { volume: name }, query: { node: nodeId, force } });
         onDone();
       }}
@@ -181,7 +184,9 @@ function ForgetDialog({ copy, others, onClose, onDone }: CopyDialogProps) {
       command={`swarm volume rm ${name} --node ${node} --force`}
       onClose={onClose}
       act={async () => {
-        await call('forgetVolume', { query: { volume: name, node: nodeId } });
+        await call('forgetVolume', {
+          query: { volume: name, node: nodeId, force: boundServices(copy.placement).length > 0 },
+        });
         onDone();
       }}
     >

@@ -107,6 +107,7 @@ const VERBS: Readonly<Record<string, string>> = { put: 'update', patch: 'update'
 
 /** Operations whose audit action cannot be derived from their name. */
 const ACTIONS: Partial<Record<Operation, string>> = {
+  acceptNodeClone: 'node.accept',
   failOverNodes: 'node.failover',
   createPasswordLink: 'user.update',
   endUserSessions: 'session.remove',

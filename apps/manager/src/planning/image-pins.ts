@@ -43,7 +43,7 @@ export class ImagePins {
     @Inject(ImageProvenance) readonly provenance: ImageProvenance,
   ) {
     this.#checks = new ImageChecks(registries);
-    this.volumes = new VolumeChecks(hosts, (image) => this.#checks.isUnresponsive(image));
+    this.volumes = new VolumeChecks(hosts);
   }
 
   /**
@@ -74,7 +74,7 @@ export class ImagePins {
     await this.#checkAddedRegistries(specs, caller);
     await Promise.all([
       this.controlPlane.images.settle(specs.map(imageOf)).then(() => this.#compareBuilds(specs)),
-      this.volumes.prepare(specs, 'write'),
+      this.volumes.prepare(specs),
     ]);
     await this.provenance.prepare(specs);
   }
@@ -100,7 +100,7 @@ export class ImagePins {
         : [];
     const [problems] = await Promise.all([
       this.controlPlane.images.settle(specs.map(imageOf)).then(() => this.#imageProblems(pulled)),
-      this.volumes.prepare(specs, 'plan', isLocalOnly),
+      this.volumes.prepare(specs),
     ]);
     await this.#compareBuilds(pulled);
     await this.provenance.prepare(mayQuery ? specs : []);

@@ -85,11 +85,12 @@ export const nodeEndpoints = {
     method: 'DELETE',
     path: '/nodes/:node',
     tag: 'nodes',
-    summary: 'Remove a node that is down. `force` removes a node in any state',
+    summary:
+      'Remove a node that is down. `force` removes a node in any state. While at-most-once tasks may run on it, `poweredOff` must confirm that it is off',
     access: 'node.write',
     scope: 'cluster',
     params: NodeParams,
-    query: z.strictObject({ force: QueryFlag.optional() }),
+    query: z.strictObject({ force: QueryFlag.optional(), poweredOff: QueryFlag.optional() }),
     response: Removed,
   }),
   failOverNodes: endpoint({
@@ -109,6 +110,22 @@ export const nodeEndpoints = {
     }),
     response: z.strictObject({ rev: Removed.shape.rev, items: z.array(NodeView) }),
     example: { all: true },
+  }),
+  acceptNodeClone: endpoint({
+    method: 'POST',
+    path: '/nodes/:node/accept',
+    tag: 'nodes',
+    summary:
+      'Let a host that was rejected as a clone replace a node that is down. It runs the tasks on its own copy of the volumes',
+    access: 'node.write',
+    scope: 'cluster',
+    params: NodeParams,
+    body: z.strictObject({
+      /** One of `clones.rejected` of the node. Required if there are several. */
+      addr: z.string().max(64).optional(),
+    }),
+    response: changed(NodeView),
+    example: { addr: '10.0.0.9' },
   }),
   promoteNode: endpoint({
     method: 'POST',

@@ -4,7 +4,7 @@ import { DirectoryOwner, StaleVolume, StandbyState, VolumeStorage } from '@skep/
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { nodeShape } from '../schemas/host-lists.ts';
-import { QueryList, Ref, Removed, changed } from '../schemas/query.ts';
+import { QueryList, QueryFlag, Ref, Removed, changed } from '../schemas/query.ts';
 
 /** The name of a volume, or the absolute path of a data directory. */
 const VolumeName = z.string().min(1).max(4096);
@@ -37,6 +37,8 @@ export const VolumePlacementView = z.object({
   owner: DirectoryOwner.optional(),
   /** Absent until the node has reported the copy. */
   hasData: z.boolean().optional(),
+  /** No other node has its data, so its removal requires `force`. */
+  isOnlyCopy: z.boolean().optional(),
   /** `serviceId` is absent for a service that was removed. A service of the same name takes the binding over. */
   users: z.array(z.object({ service: z.string(), slot: z.int(), serviceId: z.string().optional() })),
   /** The active move or restore that involves it. */
@@ -100,10 +102,11 @@ export const volumePlacementEndpoints = {
     method: 'DELETE',
     path: '/volume-placements',
     tag: 'volumes',
-    summary: 'Forget a data directory, or a volume on a node that is down or removed. No file is deleted',
+    summary:
+      'Forget a data directory, or a volume on a node that is down or removed. No file is deleted. A bound copy requires `force=true`',
     access: 'volume.write',
     scope: 'cluster',
-    query: z.strictObject({ volume: VolumeName, node: Ref }),
+    query: z.strictObject({ volume: VolumeName, node: Ref, force: QueryFlag.optional() }),
     response: Removed,
   }),
 };

@@ -65,12 +65,11 @@ export const volumeEndpoints = {
     path: '/volumes/:volume',
     tag: 'volumes',
     summary:
-      'Remove a volume and its data. Fails if a container other than an exited task uses it, and with `force=false` if a service is bound to it',
+      'Remove a volume and its data. Fails if a container other than an exited task uses it. A bound volume, the only copy of data and the volume of a plugin require `force=true`',
     access: 'volume.write',
     scope: 'project',
     params,
     query: NodeQuery.extend({
-      /** `false` fails if a service is bound to the volume. Default: `true`. */
       force: QueryFlag.optional(),
     }),
     response: z.object({ ...nodeShape, volume: z.string() }),

@@ -260,7 +260,7 @@ class Manager implements ControlPlane {
   removeNode(
     context: UpdateContext<void>,
     nodeId: string,
-    options: { readonly force?: boolean } = {},
+    options: { readonly force?: boolean; readonly poweredOff?: boolean } = {},
   ): Promise<UpdateResult<void>> {
     return this.#nodeAdmin.remove(context, nodeId, options);
   }

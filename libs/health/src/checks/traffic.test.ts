@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { STACK_LABEL, STARTED_WITH_ANONYMOUS_VOLUMES, type Service, type StagedUpdate } from '@skep/model';
+import { STACK_LABEL, type Service, type StagedUpdate } from '@skep/model';
 import { explainReason } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 import { Store, type WriteTx } from '@skep/store';
@@ -60,26 +60,4 @@ test('a stack can sleep only if a service with a domain has the label', () => {
   const result = checkStack({ web: { ...DOMAIN, [STACK_LABEL]: 'shop' }, db: SLEEP });
   expect(result.findings).toMatchObject([{ severity: 'info' }]);
   expect(headlinesOf(result)).toEqual([expect.stringContaining('db never sleeps, because no service')]);
-});
-
-test('an anonymous volume keeps a service awake, unless it is disposable', () => {
-  const addTask = (tx: WriteTx): void => {
-    tx.create('task', {
-      id: 't1',
-      serviceId: 'web',
-      serviceName: 'web',
-      slot: 1,
-      spec: specOf('web').task,
-      specVersion: 1,
-      status: { state: 'running', atMs: 0, message: STARTED_WITH_ANONYMOUS_VOLUMES },
-      desiredState: 'running',
-      networks: [],
-    });
-  };
-  expect(headlinesOf(checkStack({ web: { ...DOMAIN, ...SLEEP } }, addTask))).toEqual([
-    expect.stringContaining('web stays awake, because a new task would lose the data'),
-  ]);
-  expect(checkStack({ web: { ...DOMAIN, ...SLEEP, 'skep.disposable': 'true' } }, addTask).findings).toEqual(
-    [],
-  );
 });

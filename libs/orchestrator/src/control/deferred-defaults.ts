@@ -1,6 +1,7 @@
 import type { Service } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { hasDeferredData } from '../volumes/found-data.ts';
 import { hasNoDestinations, hasOnlyInternalNetworks } from './network-egress.ts';
 
 type Affects = (service: Service, tx: ReadTx) => boolean;
@@ -14,6 +15,7 @@ const DEFERRED_DEFAULTS = {
   metadata: ({ spec }) => spec.task.networks?.some(({ target }) => target === 'host') !== true,
   internalNetworks: hasOnlyInternalNetworks,
   dns: hasNoDestinations,
+  localData: hasDeferredData,
 } as const satisfies Readonly<Record<string, Affects>>;
 
 export type DeferredDefault = keyof typeof DEFERRED_DEFAULTS;

@@ -2,6 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import type { Node, NodeStatus } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { atMostOnceServicesOn } from '../failover/start-gates.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
 import { invalidField } from './env.ts';
@@ -55,6 +56,31 @@ function selectNodes(
     .filter(({ id, status }) =>
       all ? status.isHeld === true || status.state === 'disconnected' : ids.has(id),
     );
+}
+
+/**
+ * The removal of a node releases the successors of its tasks, but does not stop a host that is only cut off.
+ * @throws SwarmError `failed_precondition` if a task that must not run twice may still run on the node.
+ */
+export function assertNothingRunsTwice(tx: ReadTx, node: Node, poweredOff = false): void {
+  const { state, hasLeft = false, isPoweredOff = false } = node.status;
+  const services = isPoweredOff || hasLeft ? [] : atMostOnceServicesOn(tx, node.id);
+  if (services.length === 0) {
+    return;
+  }
+  if (poweredOff) {
+    assertCanFailOver(node, true);
+    return;
+  }
+  const name = nameOfNode(node);
+  const remedy =
+    state === 'ready'
+      ? `run "swarm node drain ${name}" first`
+      : `power the host off, and confirm that with "swarm node failover --powered-off ${name}" or "swarm node rm --powered-off ${name}"`;
+  throw new SwarmError(
+    'failed_precondition',
+    `node ${name} may still run tasks that must not run twice (${services.slice(0, 10).join(', ')}); ${remedy}`,
+  );
 }
 
 function assertCanFailOver(node: Node, poweredOff: boolean): void {

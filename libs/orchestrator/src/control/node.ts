@@ -6,6 +6,7 @@ import { nameOfNode } from '../nodes/node-name.ts';
 import { removeAttachmentsOf } from './attachment.ts';
 import { assertPrintableName, assertVersion } from './env.ts';
 import { assertCanBecomeManager } from './new-manager.ts';
+import { assertNothingRunsTwice } from './node-failover.ts';
 import { resolveNode } from './resolve.ts';
 
 export interface UpdateNodeInput {
@@ -46,12 +47,15 @@ export interface RemoveNodeInput {
   readonly node: string;
   /** Removes the node even if it is not down. */
   readonly force?: boolean;
+  /** The user confirms that nothing runs on the node. */
+  readonly poweredOff?: boolean;
 }
 
 /**
  * Removes a node and releases the addresses of its standalone containers. The control loops then orphan and replace its
  * tasks.
- * @throws SwarmError `failed_precondition` if the node is a Raft member, or is not down and `force` is not set.
+ * @throws SwarmError `failed_precondition` if the node is a Raft member, is not down and `force` is not set, or may
+ * still run a task that must not run twice.
  */
 export function removeNode(tx: WriteTx, input: RemoveNodeInput): Node {
   const node = resolveNode(tx, input.node);
@@ -64,6 +68,7 @@ export function removeNode(tx: WriteTx, input: RemoveNodeInput): Node {
   if (input.force !== true && node.status.state !== 'down') {
     throw new SwarmError('failed_precondition', `node ${node.id} is not down and can't be removed`);
   }
+  assertNothingRunsTwice(tx, node, input.poweredOff);
   removeAttachmentsOf(tx, node.id);
   tx.remove('node', node.id, { version: node.version });
   return node;

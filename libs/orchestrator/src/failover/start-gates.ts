@@ -61,6 +61,19 @@ export function startGate(tx: ReadTx, service: Service): (task: Task) => TaskRea
   };
 }
 
+/** Returns the services that must not run twice and may still run on a node. A lease ends its task without help. */
+export function atMostOnceServicesOn(tx: ReadTx, nodeId: string): string[] {
+  const names = tx
+    .tasksByNode(nodeId)
+    .filter((task) => isAlive(task) && compareTaskStates(task.status.state, 'assigned') >= 0)
+    .filter(({ isLeased, oneOff }) => isLeased !== true && oneOff === undefined)
+    .map(({ serviceName }) => serviceName);
+  return [...new Set(names)].sort().filter((name) => {
+    const service = tx.byName('service', name);
+    return service !== undefined && runsAtMostOnce(tx, service);
+  });
+}
+
 /** Returns the tasks that may still run, although they were stopped or their node cannot be reached. */
 function unconfirmedTasks(tx: ReadTx, { spec }: Service): Task[] {
   return tx

@@ -1,12 +1,5 @@
 import { defined } from '@skep/kernel';
-import {
-  effectiveStopGraceNs,
-  effectiveUpdateConfig,
-  hasAnonymousVolumes,
-  hasExited,
-  type Service,
-  type Task,
-} from '@skep/model';
+import { effectiveStopGraceNs, effectiveUpdateConfig, hasExited, type Service, type Task } from '@skep/model';
 import type { RebalanceRun, RebalanceState, TaskMove } from '@skep/model/rebalance';
 import type { ReadTx } from '@skep/store';
 
@@ -164,9 +157,9 @@ function observeStart(tx: ReadTx, move: TaskMove, nowMs: number): TaskMove {
   // If the old task is gone, the new one is all that the slot has.
   const old = tx.get('task', move.taskId);
   const isNeeded = task.desiredState === 'ready' ? old?.desiredState !== 'running' : !isServing(old);
-  const reason = hasAnonymousVolumes(task.status) ? 'imageVolume' : serviceStayReason(tx, service);
+  const reason = serviceStayReason(tx, service);
   if (reason !== undefined && !isNeeded) {
-    return { ...move, state: reason === 'imageVolume' ? 'failed' : 'skipped', reason };
+    return { ...move, state: 'skipped', reason };
   }
   const isReady = canTakeOver(task, nowMs - monitorMsOf(service));
   return isReady && tx.get('node', move.toNodeId)?.status.state === 'ready'

@@ -1,5 +1,4 @@
 import {
-  hasAnonymousVolumes,
   isSidecar,
   isSuspended,
   rebalanceChoiceOf,
@@ -67,7 +66,7 @@ const sidecarReason = (tx: ReadTx, { spec }: Service): string | undefined =>
 
 function dataReason(service: Service): string | undefined {
   const { mounts = [] } = service.spec.task.container;
-  if (mounts.some(({ type }) => type === 'volume')) {
+  if (mounts.some(({ type }) => type === 'volume') || (service.foundData?.volumes.length ?? 0) > 0) {
     return 'volume';
   }
   const hasWritableBind = mounts.some(({ type, readOnly }) => type === 'bind' && readOnly !== true);
@@ -116,8 +115,8 @@ export function taskStayReason(tx: ReadTx, task: Task): string | undefined {
   if (!isServing(task) || !isAlone) {
     return 'notRunning';
   }
-  if (hasAnonymousVolumes(task.status)) {
-    return 'imageVolume';
+  if (task.status.localData !== undefined) {
+    return 'volume';
   }
   if (node?.status.state !== 'ready' || node.spec.availability !== 'active') {
     return 'nodeInactive';

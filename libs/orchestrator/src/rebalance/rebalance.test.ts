@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { Prng } from '@skep/kernel';
-import { STARTED_WITH_ANONYMOUS_VOLUMES, type ServiceSpec, type Task, type TaskStatus } from '@skep/model';
+import { type ServiceSpec, type Task, type TaskStatus } from '@skep/model';
 import type { TaskMove } from '@skep/model/rebalance';
 
 import {
@@ -88,7 +88,7 @@ describe('a move', () => {
     expect(cluster.events()).toEqual(['task.moved', 'task.moved']);
   });
 
-  test.each<Partial<TaskStatus>>([{ state: 'failed' }, { message: STARTED_WITH_ANONYMOUS_VOLUMES }])(
+  test.each<Partial<TaskStatus>>([{ state: 'failed' }])(
     'keeps the old task if the new one reports %j',
     (status) => {
       const cluster = new Skewed(aSpec('web', replicas(2)));
@@ -246,12 +246,14 @@ describe('a task stays', () => {
     expect(cluster.moves[0]?.newTaskId).toBeUndefined();
   });
 
-  test('if its image declares a volume', () => {
+  test('if it has written to an anonymous volume', () => {
     const cluster = new Skewed(aSpec('web', replicas(2)));
     cluster.view
       .list('task')
-      .forEach(({ id }) => cluster.setStatus(id, { message: STARTED_WITH_ANONYMOUS_VOLUMES }));
-    expect(planRebalance(cluster.view)).toMatchObject({ moves: [], staying: [{ reason: 'imageVolume' }] });
+      .forEach(({ id, slot }) =>
+        cluster.setStatus(id, { localData: [`web.${String(slot)}.anonymous.data`] }),
+      );
+    expect(planRebalance(cluster.view)).toMatchObject({ moves: [], staying: [{ reason: 'volume' }] });
   });
 
   test('and an invalid label is rejected', () => {

@@ -30,7 +30,11 @@ import { emptyPlan, type StopTask, type TaskPlan } from './task-plan.ts';
 /** Updates the replica count of a sidecar, or `Service.hasExclusiveSidecar` of a target, and returns the service. */
 export function syncSidecarFields(tx: WriteTx, service: Service): Service {
   const spec = withTargetReplicas(tx, service.spec);
-  const hasExclusiveSidecar = tx.sidecarsOf(spec.name).flatMap(liveSpecs).some(mustNotOverlap) || undefined;
+  const hasExclusiveSidecar =
+    tx
+      .sidecarsOf(spec.name)
+      .some((sidecar) => liveSpecs(sidecar).some((each) => mustNotOverlap(each, sidecar.foundData))) ||
+    undefined;
   const isSame = spec === service.spec && hasExclusiveSidecar === service.hasExclusiveSidecar;
   return isSame || service.pendingDelete === true
     ? service

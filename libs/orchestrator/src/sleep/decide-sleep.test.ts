@@ -4,7 +4,6 @@ import {
   SESSION_LEVEL,
   SESSION_LEVEL_LABEL,
   STACK_LABEL,
-  STARTED_WITH_ANONYMOUS_VOLUMES,
   levelOf,
   type Node,
   type ServiceSpec,
@@ -22,7 +21,6 @@ import { sleepGroupsOf } from './sleep-groups.ts';
 const NOW_MS = 3_600_000;
 const RECENT_MS = NOW_MS - 59_000;
 const STACK = { [STACK_LABEL]: 'shop' };
-const ANONYMOUS = { status: { state: 'running', atMs: 0, message: STARTED_WITH_ANONYMOUS_VOLUMES } } as const;
 const BOTH = 'sleep db,web';
 
 interface Case {
@@ -110,9 +108,6 @@ test.each<[string, Case, string | undefined]>([
   ['a starting task keeps it awake', { db: { startedAtMs: NOW_MS - 1000 } }, undefined],
   ['so does a missing replica', { db: { desiredState: 'shutdown' } }, undefined],
   ['a running job restarts the idle time', { hasJob: true }, 'busy'],
-  ['a member with an anonymous volume stays awake', { db: ANONYMOUS }, 'sleep web'],
-  ['unless it is disposable', { db: ANONYMOUS, dbLabels: { 'skep.disposable': 'true' } }, BOTH],
-  ['nothing sleeps if the member with the domain stays awake', { web: ANONYMOUS }, undefined],
   ['a proxy that has never reported keeps it awake', { activity: silent }, undefined],
   ['so does one whose reports end early', { activity: { lastReportMs: () => 59_000 } }, undefined],
   ['so does one whose reports begin late', { activity: { firstReportMs: () => RECENT_MS } }, undefined],

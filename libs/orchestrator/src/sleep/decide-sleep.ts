@@ -1,7 +1,6 @@
 import {
   blockingPreStart,
   effectiveUpdateConfig,
-  hasAnonymousVolumes,
   isProxyNode,
   isUpdateUnfinished,
   proxySettingsOf,
@@ -10,7 +9,6 @@ import {
   type Node,
   type Service,
 } from '@skep/model';
-import { settingValue } from '@skep/model/settings';
 import { sleepAfterMsOf } from '@skep/model/sleep';
 import type { ReadTx } from '@skep/store';
 
@@ -42,7 +40,7 @@ export interface ProxyActivity {
 /** A lasting reason why a service with the label does not sleep. */
 export interface SleepObstacle {
   readonly service: Service;
-  readonly cause: 'noDomain' | 'anonymousVolume' | 'tooLarge' | 'oldProxy';
+  readonly cause: 'noDomain' | 'tooLarge' | 'oldProxy';
 }
 
 const proxyNodesOf = (tx: ReadTx): Node[] =>
@@ -68,17 +66,11 @@ export function reportedUntilMs(tx: ReadTx, activity: ProxyActivity, nowMs: numb
   return times.length === 0 ? -Infinity : Math.min(...times);
 }
 
-/** A new task would get an empty volume. */
-const wouldLoseData = (tx: ReadTx, { id, spec }: Service): boolean =>
-  settingValue(spec.labels, 'skep.disposable') !== 'true' &&
-  tx.tasksByService(id).some((task) => isActive(task) && hasAnonymousVolumes(task.status));
-
-/** Returns the members that would sleep. One that would lose data stays awake, with its target and its sidecars. */
-function sleepersOf(tx: ReadTx, { members }: SleepGroup): Service[] {
+/** Returns the members that would sleep: those with the label, with their targets and sidecars. */
+function sleepersOf({ members }: SleepGroup): Service[] {
   const targetOf = ({ spec }: Service): string => sidecarTargetOf(spec.task) ?? spec.name;
-  const kept = new Set(members.filter((service) => wouldLoseData(tx, service)).map(targetOf));
   const labelled = new Set(members.filter(hasSleepLabel).map(targetOf));
-  return members.filter((service) => labelled.has(targetOf(service)) && !kept.has(targetOf(service)));
+  return members.filter((service) => labelled.has(targetOf(service)));
 }
 
 export function sleepObstacles(tx: ReadTx, group: SleepGroup): SleepObstacle[] {
@@ -92,14 +84,9 @@ export function sleepObstacles(tx: ReadTx, group: SleepGroup): SleepObstacle[] {
     tooLarge: members.length > MEMBERS_MAX,
     oldProxy: proxyNodesOf(tx).some((node) => !supports(node, 'heldRequests')),
   };
-  return [
-    ...(['noDomain', 'tooLarge', 'oldProxy'] as const)
-      .filter((cause) => causes[cause])
-      .map((cause) => ({ service, cause })),
-    ...members
-      .filter((each) => wouldLoseData(tx, each))
-      .map((each) => ({ service: each, cause: 'anonymousVolume' as const })),
-  ];
+  return (['noDomain', 'tooLarge', 'oldProxy'] as const)
+    .filter((cause) => causes[cause])
+    .map((cause) => ({ service, cause }));
 }
 
 /** Whether a job, a one-off task or a starting service of the stack may need the members. */
@@ -162,7 +149,7 @@ export function decideSleep(input: SleepInput): SleepDecision | undefined {
   const requestMs = Math.max(
     ...members.flatMap(routeIdsOf).map((id) => activity.lastRequestMs(id) ?? -Infinity),
   );
-  const services = sleepersOf(tx, group);
+  const services = sleepersOf(group);
   const asleep = members.filter(({ sleeping }) => sleeping !== undefined);
   if (asleep.length > 0) {
     const isComplete = asleep.length === services.length && services.every((each) => asleep.includes(each));

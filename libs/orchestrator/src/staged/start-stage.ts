@@ -1,6 +1,14 @@
 import { SwarmError } from '@skep/kernel';
-import { routesOf, type GoodRevision, type Service, type StagedUpdate } from '@skep/model';
+import {
+  CONCURRENT_WRITES_LABEL,
+  DISPOSABLE_LABEL,
+  routesOf,
+  type GoodRevision,
+  type Service,
+  type StagedUpdate,
+} from '@skep/model';
 import { FULL_WEIGHT, activeStageOf, taskRoleOf } from '@skep/model/staged-update';
+import { exclusiveFoundMounts } from '@skep/model/update-order';
 import { STRATEGY_LABEL, updateStrategyOf } from '@skep/model/update-strategy';
 import type { WriteTx } from '@skep/store';
 
@@ -12,7 +20,7 @@ import { isTaskCurrent } from '../tasks/spec-change.ts';
 /**
  * Returns a service whose rollout has just started, with the record of a staged update if its strategy asks for one. Without
  * a last good revision that gets requests, there is nothing to compare with, so the update is a rolling one.
- * @throws SwarmError `failed_precondition` if a sidecar forbids two tasks per replica.
+ * @throws SwarmError `failed_precondition` if a sidecar or the data of the tasks forbids two tasks per replica.
  */
 export function withStage(before: Service, after: Service, nowMs: number): Service {
   const strategy = updateStrategyOf(after.spec);
@@ -29,6 +37,13 @@ export function withStage(before: Service, after: Service, nowMs: number): Servi
     throw new SwarmError(
       'failed_precondition',
       `a sidecar of ${after.spec.name} cannot run twice, so ${strategy.type} updates are not possible; remove the label ${STRATEGY_LABEL}`,
+    );
+  }
+  const [written] = exclusiveFoundMounts(after);
+  if (written !== undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `the tasks of ${after.spec.name} keep data in ${written.target}, so ${strategy.type} updates are not possible; remove the label ${STRATEGY_LABEL}, or add ${DISPOSABLE_LABEL} or ${CONCURRENT_WRITES_LABEL}`,
     );
   }
   const earlier = before.stagedUpdate;

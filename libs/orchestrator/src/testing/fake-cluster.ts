@@ -8,6 +8,7 @@ import { reconcileService } from '../reconciler/reconcile-service.ts';
 import { blockingDependency, dependencyHold } from '../reconciler/start-order.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { isAlive, isActive } from '../tasks/slot.ts';
+import { syncFoundData } from '../volumes/found-data.ts';
 import { evictionOf } from '../volumes/holds.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { TestStore } from './test-store.ts';
@@ -48,7 +49,8 @@ export class FakeCluster extends TestStore {
   }
 
   #runLoops(tx: WriteTx): void {
-    for (const service of tx.list('service')) {
+    for (const stored of tx.list('service')) {
+      const service = syncFoundData(tx, stored);
       const tasks = tx.tasksByService(service.id);
       const wait = blockingDependency(tx, service, tx.nowMs);
       const plan = reconcileService({

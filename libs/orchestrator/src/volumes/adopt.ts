@@ -65,7 +65,7 @@ export function restoreBindings(tx: WriteTx, nodeIds: readonly string[]): void {
         tx.get('volume', volumeIdOf(node.id, name)) === undefined &&
         (task.slot === 0 || !index.copies(name).some((copy) => hasUser(copy, user)));
       claimsOf(service, task, identityOf(node))
-        .filter((claim) => isNodeLocal(claim) && isUnbound(claim.name))
+        .filter((claim) => isNodeLocal(claim) && claim.isFound !== true && isUnbound(claim.name))
         .forEach(({ name }) => index.bind(service, task.slot, { name, nodeId: node.id }));
     }
   }

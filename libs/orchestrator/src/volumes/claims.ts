@@ -32,6 +32,7 @@ export function claimsOf(service: Service, task: SlotSpec, node?: NodeIdentity):
     serviceName: service.spec.name,
     serviceLabels: service.spec.labels,
     mounts: task.spec.container.mounts,
+    foundData: service.foundData,
     slot: task.slot,
     node,
   });

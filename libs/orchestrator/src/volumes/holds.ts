@@ -30,7 +30,8 @@ export function volumesInUse(
   task: Task,
   service = tx.get('service', originServiceIdOf(task)),
 ): string[] {
-  if (task.spec.container.mounts === undefined || compareTaskStates(task.status.state, 'assigned') < 0) {
+  const hasNone = task.spec.container.mounts === undefined && service?.foundData === undefined;
+  if (hasNone || compareTaskStates(task.status.state, 'assigned') < 0) {
     return [];
   }
   const node = tx.get('node', task.nodeId ?? '');

@@ -141,6 +141,7 @@ export function unsearchedDirectories(tx: ReadTx): string[] {
     .find('service', 'usesDataDirectories')
     .filter((service) => !isGlobal(service))
     .flatMap((service) => serviceClaims(service).filter(isNodeLocal))
+    .filter(({ isFound }) => isFound !== true)
     .map(({ name }) => name)
     .filter((name) => isDataDirectory(name) && !index.isKnown(name));
   return [...new Set(paths)].sort();

@@ -65,11 +65,31 @@ export function locate(index: VolumeIndex, slotClaim: SlotClaim): Location {
     : index.copiesFor(service, task, claim);
   const current = copies.filter(({ stale }) => stale === undefined);
   const excluded = copies.filter(({ stale }) => stale !== undefined);
+  if (claim.isFound === true && !copies.some((copy) => isOwn(slotClaim, copy))) {
+    return locateUnbound(index, slotClaim, { current, excluded });
+  }
   const location =
     current.length === 0 ? locateAbsent(index, slotClaim, excluded) : choose(index, slotClaim, current);
   const needed = isNodeLocal(claim) ? neededCopies(slotClaim, copies, location) : [];
   const wait = transferWait(index, slotClaim, location) ?? dataWait(index, needed) ?? location.wait;
   return wait === undefined ? { ...location, excluded } : { wait };
+}
+
+const isOwn = ({ service, task }: SlotClaim, copy: Volume): boolean =>
+  hasUser(copy, { service: service.spec.name, slot: task.slot });
+
+/**
+ * Found data restricts only a slot that is bound to it. Services with the same host path on different nodes are common,
+ * and each has its own files there.
+ */
+function locateUnbound(
+  index: VolumeIndex,
+  slotClaim: SlotClaim,
+  { current, excluded }: Record<'current' | 'excluded', readonly Volume[]>,
+): Location {
+  const wait = transferWait(index, slotClaim, {});
+  const preferred = current.filter((copy) => !hasUsers(copy) && mayHaveData(copy));
+  return wait === undefined ? { preferred, excluded } : { wait };
 }
 
 function copiesOnOwnNode(index: VolumeIndex, { service, task, claim }: SlotClaim): Volume[] {
@@ -80,12 +100,12 @@ function copiesOnOwnNode(index: VolumeIndex, { service, task, claim }: SlotClaim
 
 /** The copies whose problems block a slot. A slot without a binding could belong to any data that is unaccounted for. */
 function neededCopies(
-  { service, task }: SlotClaim,
+  slotClaim: SlotClaim,
   copies: readonly Volume[],
   location: Location,
 ): readonly Volume[] {
-  const own = copies.filter((copy) => hasUser(copy, { service: service.spec.name, slot: task.slot }));
-  if (own.length > 0 || isGlobal(service)) {
+  const own = copies.filter((copy) => isOwn(slotClaim, copy));
+  if (own.length > 0 || isGlobal(slotClaim.service)) {
     return own.length > 0 ? own : copies;
   }
   return [
@@ -147,7 +167,7 @@ function locateAbsent(index: VolumeIndex, { service, claim }: SlotClaim, stale: 
 }
 
 function choose(index: VolumeIndex, slotClaim: SlotClaim, current: readonly Volume[]): Location {
-  const { service, task, claim } = slotClaim;
+  const { service, claim } = slotClaim;
   if (isGlobal(service)) {
     return {};
   }
@@ -155,7 +175,7 @@ function choose(index: VolumeIndex, slotClaim: SlotClaim, current: readonly Volu
     return claim.isExternal ? { required: current } : {};
   }
   const local = current.filter((copy) => isBinding(claim, copy));
-  const boundToSlot = local.filter((copy) => hasUser(copy, { service: service.spec.name, slot: task.slot }));
+  const boundToSlot = local.filter((copy) => isOwn(slotClaim, copy));
   if (boundToSlot.length > 0) {
     return boundToSlot.length === 1
       ? { required: boundToSlot }

@@ -31,15 +31,16 @@ test('an anonymous volume is needed only if a service mounts it by name', () => 
   expect(neededVolumeNames(cluster.view, 'a')).toEqual([mounted]);
 });
 
-test('a removed service needs no volume while its tasks stop', () => {
+test('a removed service needs no empty volume while its tasks stop', () => {
   const cluster = new VolumeCluster();
   cluster.deploy(withMounts('db', [mount('data')]));
   cluster.run((tx) => removeService(tx, 'db'));
+  cluster.report(cluster.view.list('task')[0]?.nodeId ?? '', { data: { hasData: false } });
   expect(cluster.view.list('service')).toMatchObject([{ pendingDelete: true }]);
   expect(neededVolumeNames(cluster.view, cluster.view.list('task')[0]?.nodeId ?? '')).toEqual([]);
 });
 
-test('a volume stays bound on its node until the service is removed', () => {
+test('an empty volume stays bound on its node until the service is removed', () => {
   const cluster = new VolumeCluster();
   cluster.deploy(withMounts('db', [mount('data')]));
   const nodeId = cluster.view.list('task')[0]?.nodeId ?? '';
@@ -47,5 +48,6 @@ test('a volume stays bound on its node until the service is removed', () => {
   expect(boundVolumes(cluster.view, nodeId)).toEqual([{ name: 'data', services: ['db'] }]);
   expect(boundVolumes(cluster.view, 'other')).toEqual([]);
   cluster.run((tx) => removeService(tx, 'db'));
+  cluster.report(nodeId, { data: { hasData: false } });
   expect(boundVolumes(cluster.view, nodeId)).toEqual([]);
 });

@@ -8,7 +8,7 @@ import type { Explanation } from '../scheduler/explain.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, schedulePreassigned, type GroupResult } from '../scheduler/schedule.ts';
 import { claimsOf, identityOf, isGlobal, serviceClaims, type SlotSpec } from './claims.ts';
-import { hadData, isBinding, locate, meetsConstraints, type Location } from './locate.ts';
+import { hadData, isBinding, locate, meetsConstraints, type Location, type SlotClaim } from './locate.ts';
 import { isFailoverEnabled, type VolumeIndex } from './volume-index.ts';
 import { WAIT, copyNodeState, type CopyNodeState } from './wait-reasons.ts';
 
@@ -53,7 +53,20 @@ export function placeWithVolumes(context: PlaceContext, task: PlacedTask): Volum
       ? placeUnassigned(context, task, { claims, locations })
       : schedulePreassigned(nodes, { ...demand, maxReplicasPerNode: 0 }, { ...task, nodeId: task.nodeId });
   result.placed.forEach(({ nodeId }) => bindTask(index, service, { ...task, nodeId }));
+  releaseAbandoned(index, { service, task }, claims, result);
   return result;
+}
+
+/** After a volume failover, the slot is free for the data that its new task writes. */
+function releaseAbandoned(
+  index: VolumeIndex,
+  { service, task }: Pick<SlotClaim, 'service' | 'task'>,
+  claims: readonly VolumeClaim[],
+  { abandoned = [] }: VolumeResult,
+): void {
+  abandoned
+    .filter((copy) => claims.some(({ name, isFound }) => isFound === true && name === copy.name))
+    .forEach((copy) => index.unbind(copy, { service: service.spec.name, slot: task.slot }));
 }
 
 /** Binds the slot of a task to the volumes that it uses on its node. */
@@ -66,7 +79,8 @@ export function bindTask(
   const node = index.tx.get('node', nodeId);
   for (const claim of claimsOf(service, task, node && identityOf(node))) {
     const copy = index.copyOn(nodeId, claim.name);
-    if (isBinding(claim, copy) && copy?.stale === undefined) {
+    // Only its node can tell whether a task has such data there.
+    if (claim.isFound !== true && isBinding(claim, copy) && copy?.stale === undefined) {
       // Only a name with a node template can leave a stale binding under another name.
       const previous = claim.isPerNode && slot > 0 ? index.copiesFor(service, task, claim) : [];
       previous

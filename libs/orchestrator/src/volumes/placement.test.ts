@@ -65,7 +65,7 @@ describe('a slot returns to its volume', () => {
     cluster.setNode(home!, 'down');
     cluster.change((tx) => removeNode(tx, { node: home! }));
     expect(cluster.reasonOf('db')?.code).toBe('sched.volumeNodeRemoved');
-    cluster.change((tx) => forgetVolume(tx, { volume: 'data', node: `host-${home}` }));
+    cluster.change((tx) => forgetVolume(tx, { volume: 'data', node: `host-${home}`, force: true }));
     expect(cluster.nodesOf('db')).toHaveLength(1);
   });
 

@@ -13,13 +13,6 @@ export interface VolumeWarning {
   readonly isWaiting?: boolean;
 }
 
-export interface WarningContext {
-  /** An index of the state after the change. */
-  readonly index: VolumeIndex;
-  /** The `VOLUME` paths of an image; undefined when they are not known. */
-  readonly imageVolumes: (image: string) => readonly string[] | undefined;
-}
-
 /** A volume of a service, with the first slot that uses it and the copies that are not stale. */
 export interface UsedVolume {
   readonly claim: VolumeClaim;
@@ -37,7 +30,10 @@ export const isTemplated = ({ source }: Mount): boolean => source?.includes('{{'
 /** The volumes that some of the mounts of a service refer to, in all of its slots. */
 export function usedVolumes(index: VolumeIndex, service: Service, mounts = mountsOf(service)): UsedVolume[] {
   const spec = { ...service.spec.task, container: { ...service.spec.task.container, mounts: [...mounts] } };
-  const slots = mounts.some(isTemplated) ? Math.min(SLOTS_MAX, Math.max(1, concurrentTasks(service))) : 1;
+  const slots =
+    mounts.some(isTemplated) || service.foundData !== undefined
+      ? Math.min(SLOTS_MAX, Math.max(1, concurrentTasks(service)))
+      : 1;
   const used = new Map<string, UsedVolume>();
   for (let slot = 1; slot <= slots; slot += 1) {
     const task = { spec, slot: isGlobal(service) ? 0 : slot };

@@ -2,7 +2,6 @@
 import {
   DATA_DIRECTORIES_LABEL,
   DISPOSABLE_LABEL,
-  STACK_LABEL,
   dataDirectoryOf,
   dataDirectoryProblem,
   isLabelSet,
@@ -13,7 +12,6 @@ import {
   type Service,
 } from '@skep/model';
 
-import { isGlobal } from './claims.ts';
 import type { VolumeIndex } from './volume-index.ts';
 import { isTemplated, mountsOf, warning, type VolumeWarning } from './warnings-context.ts';
 
@@ -54,29 +52,4 @@ export function labelWarnings(_index: VolumeIndex, service: Service): VolumeWarn
         ];
   });
   return texts.map((text) => warning('directory_label', service, text));
-}
-
-/** Host paths that lose their label, and new ones that a task of a stack can leave by starting on another node. */
-export function untrackedWarnings(
-  index: VolumeIndex,
-  before: Service | undefined,
-  after: Service,
-): VolumeWarning[] {
-  const { labels, task } = after.spec;
-  const canRelocate =
-    labels?.[STACK_LABEL] !== undefined &&
-    !isGlobal(after) &&
-    (task.placement?.constraints ?? []).length === 0;
-  const remedy = `to keep the tasks with its data and back it up, list it in the service label ${DATA_DIRECTORIES_LABEL}`;
-  return bindsOf(after)
-    .filter((mount) => isUntrackedData(after, mount))
-    .flatMap(({ source = '' }) => {
-      if (dataDirectoryOf(source, before?.spec.labels) !== undefined) {
-        return [warning('directory_label', after, `${source} is no longer a data directory; ${remedy}`)];
-      }
-      const isNew = before === undefined || bindsOf(before).every((mount) => mount.source !== source);
-      return isNew && canRelocate && index.tx.list('node').length > 1
-        ? [warning('untracked', after, `host path ${source} can differ on each node; ${remedy}`)]
-        : [];
-    });
 }

@@ -1,19 +1,7 @@
-import {
-  DISPOSABLE_LABEL,
-  isLabelSet,
-  isNodeLocal,
-  volumeOptionsDigest,
-  volumeStorageOf,
-  type ObservedVolume,
-  type Mount,
-  type Service,
-  type Volume,
-} from '@skep/model';
+import { volumeOptionsDigest, type ObservedVolume, type Mount, type Service, type Volume } from '@skep/model';
+import { foundMountsOf } from '@skep/model/found-data';
 
 import { nodeTitle } from '../nodes/node-name.ts';
-import { isAlive, isActive } from '../tasks/slot.ts';
-import { specChange } from '../tasks/spec-change.ts';
-import { concurrentTasks } from './claims.ts';
 import { isBinding, mayHaveData } from './locate.ts';
 import type { VolumeIndex } from './volume-index.ts';
 import { nodeNames } from './wait-reasons.ts';
@@ -26,7 +14,6 @@ import {
   warning,
   type UsedVolume,
   type VolumeWarning,
-  type WarningContext,
 } from './warnings-context.ts';
 import { isUntrackedData } from './warnings-directories.ts';
 
@@ -48,12 +35,14 @@ function copiesWithData(service: Service, { claim, copies }: UsedVolume): readon
 
 /** Mounts with data that an update removes, or after which the container sees other files at the same path. */
 export function changedMountWarnings(index: VolumeIndex, before: Service, after: Service): VolumeWarning[] {
-  return mountsOf(before).flatMap((mount) => {
-    const change = describeChange(mount, mountsOf(after));
+  const found = foundMountsOf(mountsOf(before), before.foundData);
+  return [...new Set([...mountsOf(before), ...found])].flatMap((mount) => {
+    const isImageVolume = !mountsOf(before).includes(mount);
+    const change = describeChange(mount, isImageVolume ? [...mountsOf(after), mount] : mountsOf(after));
     if (change === undefined) {
       return [];
     }
-    if (isUntrackedData(before, mount)) {
+    if (isUntrackedData(before, mount) && !found.includes(mount)) {
       const nodes = new Set(
         startedTasks(index, before).map(({ nodeId = '' }) => nodeTitle(index.tx, nodeId)),
       );
@@ -61,7 +50,8 @@ export function changedMountWarnings(index: VolumeIndex, before: Service, after:
       const text = `host path ${mount.source ?? ''} ${change}. Any data stays ${where}; keep the previous mount to use it`;
       return [warning('mount_changed', after, text)];
     }
-    return usedVolumes(index, before, [mount]).flatMap((used) => {
+    const own = usedVolumes(index, before, [mount]).filter(({ claim }) => claim.mount === mount);
+    return own.flatMap((used) => {
       const copies = copiesWithData(before, used);
       const text = `${volumeTitle(used.claim)} ${change}. Its data stays on ${nodeNames(copies)}; keep the previous mount to use it`;
       return copies.length === 0 ? [] : [warning('mount_changed', after, text)];
@@ -133,69 +123,3 @@ export function optionWarnings(
 /** A node does not know the options of a volume that it found in the list of a plugin. */
 const hasUnknownOptions = ({ storage, optionsDigest }: ObservedVolume): boolean =>
   storage === 'network' && optionsDigest === undefined;
-
-/** The paths at which the tasks of a service get an anonymous volume, each with a description of it. */
-function anonymousVolumes(service: Service, { imageVolumes }: WarningContext): Map<string, string> {
-  if (isLabelSet(service.spec.labels, DISPOSABLE_LABEL)) {
-    return new Map();
-  }
-  const mounts = mountsOf(service);
-  const anonymous = mounts.filter(
-    ({ type, source = '', readOnly, volume }) =>
-      type === 'volume' &&
-      source === '' &&
-      readOnly !== true &&
-      isNodeLocal({
-        storage: volumeStorageOf(volume?.driver?.options, volume?.labels, volume?.driver?.name),
-      }),
-  );
-  // A mount of a parent directory does not help: the engine mounts the anonymous volume over it.
-  const targets = new Set(mounts.map(({ target }) => normalizePath(target)));
-  const uncovered = (imageVolumes(service.spec.task.container.image) ?? [])
-    .map(normalizePath)
-    .filter((path) => !targets.has(path));
-  return new Map([
-    ...anonymous.map(({ target }) => [normalizePath(target), `the anonymous volume at ${target}`] as const),
-    ...uncovered.map((path) => [path, `the anonymous volume for the image's VOLUME ${path}`] as const),
-  ]);
-}
-
-/** Describes how a change terminates existing tasks, if it does. */
-function taskLoss(index: VolumeIndex, before: Service, after: Service | undefined): string | undefined {
-  if (!index.tx.tasksByService(before.id).some((task) => isActive(task) && isAlive(task))) {
-    return undefined;
-  }
-  if (after === undefined) {
-    return 'removing the service';
-  }
-  if (specChange(before.spec, after.spec) === 'replace') {
-    return 'replacing the tasks';
-  }
-  return concurrentTasks(after) < concurrentTasks(before) ? 'scaling down' : undefined;
-}
-
-/** Anonymous volumes that a change deletes, and those that it introduces. */
-export function anonymousWarnings(
-  context: WarningContext,
-  before: Service | undefined,
-  after: Service | undefined,
-): VolumeWarning[] {
-  const service = after ?? before;
-  if (service === undefined || isLabelSet(service.spec.labels, DISPOSABLE_LABEL)) {
-    return [];
-  }
-  const none = new Map<string, string>();
-  const volumesBefore = before === undefined ? none : anonymousVolumes(before, context);
-  const volumesAfter = after === undefined ? none : anonymousVolumes(after, context);
-  const loss =
-    before === undefined || volumesBefore.size === 0 ? undefined : taskLoss(context.index, before, after);
-  const remedy = `mount a named volume there, or label the service ${DISPOSABLE_LABEL}`;
-  const deleted = (loss === undefined ? [] : [...volumesBefore]).map(([path, title]) => {
-    const text = `${loss ?? ''} deletes the data in ${title}. To keep data, copy it out first`;
-    return warning('data_deleted', service, volumesAfter.has(path) ? `${text}; then ${remedy}` : text);
-  });
-  const added = [...volumesAfter]
-    .filter(([path]) => !volumesBefore.has(path))
-    .map(([, title]) => warning('anonymous', service, `${title} is deleted with each task; ${remedy}`));
-  return [...deleted, ...added];
-}

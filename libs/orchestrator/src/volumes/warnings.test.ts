@@ -31,8 +31,6 @@ function db(mounts: Mount[], more: Partial<ServiceSpec> & { image?: string; on?:
   return aSpec('db', { task: { container: { image, mounts }, ...placement }, ...rest });
 }
 
-const imageVolumes = (image: string): string[] => (image.startsWith('pg') ? ['/pg/data/'] : []);
-
 /** Creates or updates a service, and returns the warnings. */
 function apply(spec: ServiceSpec) {
   return cluster.run((tx) => {
@@ -41,7 +39,7 @@ function apply(spec: ServiceSpec) {
       before === undefined
         ? createService(tx, spec, cluster)
         : updateService(tx, { service: before.id, spec });
-    return volumeWarnings(tx, before, after, { imageVolumes });
+    return volumeWarnings(tx, before, after);
   });
 }
 const codes = (spec: ServiceSpec): string[] => apply(spec).map(({ code }) => code.replace('volume_', ''));
@@ -117,20 +115,6 @@ test('removing the last service of a volume warns that the volume remains', () =
   expect(remove('db')).toEqual(['db: volume data stays on host-b; to delete it, run "swarm volume rm data"']);
 });
 
-test('warns about anonymous volumes when they are added and when their tasks are replaced or removed', () => {
-  const mounts: Mount[] = [{ type: 'volume', target: '/cache' }];
-  expect(codes(db(mounts))).toEqual(['anonymous']);
-  expect(codes(db(mounts, replicas(3)))).toEqual([]);
-  cluster.settle();
-  expect(text(db(mounts))).toContain('scaling down deletes the data in the anonymous volume at /cache');
-  expect(text(db(mounts, { image: 'next' }))).toContain('replacing the tasks deletes');
-  expect(codes(db(mounts, { labels: { 'skep.disposable': 'true' } }))).toEqual([]);
-});
-
-test('a mount of its parent does not cover the VOLUME of an image', () => {
-  expect(text(db([{ ...DATA, target: '/pg' }], { image: 'pg' }))).toContain('VOLUME /pg/data is deleted');
-});
-
 test('a service with several tasks gets one warning with the number of copies', () => {
   expect(text(db([DATA], replicas(2)))).toContain('replicas on one node share one');
   expect(codes(db([DATA], replicas(3)))).toEqual([]);
@@ -203,11 +187,11 @@ test('leaving a directory warns even if it was empty at its last report', () => 
   );
 });
 
-test('a host path without the label warns when it is added, loses the label or is replaced', () => {
+test('a host path without the label warns only when it is replaced', () => {
   expect(codes(inStack('shop_agent', bind('/var/run/docker.sock')))).toEqual([]);
-  expect(codes(inStack('shop_db', bind('/a/data')))).toEqual(['untracked']);
+  expect(codes(inStack('shop_db', bind('/a/data')))).toEqual([]);
   expect(codes(relative('shop_db', '/a/data'))).toEqual([]);
-  expect(text(inStack('shop_db', bind('/a/data')))).toContain('is no longer a data directory');
+  expect(codes(inStack('shop_db', bind('/a/data')))).toEqual([]);
   cluster.settle();
   expect(text(inStack('shop_db', bind('/b/data')))).toMatch(/host path .a.data is replaced .* stays on /);
 });

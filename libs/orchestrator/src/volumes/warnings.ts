@@ -23,15 +23,9 @@ import {
   warning,
   type UsedVolume,
   type VolumeWarning,
-  type WarningContext,
 } from './warnings-context.ts';
-import { labelWarnings, untrackedWarnings } from './warnings-directories.ts';
-import {
-  anonymousWarnings,
-  changedMountWarnings,
-  retainedVolumeWarnings,
-  optionWarnings,
-} from './warnings-mounts.ts';
+import { labelWarnings } from './warnings-directories.ts';
+import { changedMountWarnings, retainedVolumeWarnings, optionWarnings } from './warnings-mounts.ts';
 import { otherStackWarnings, secondWriterWarnings, startsEmptyWarnings } from './warnings-owners.ts';
 
 /**
@@ -42,11 +36,10 @@ export function volumeWarnings(
   tx: ReadTx,
   before: Service | undefined,
   after: Service | undefined,
-  { index = new VolumeIndex(tx), imageVolumes = () => undefined }: Partial<WarningContext> = {},
+  index = new VolumeIndex(tx),
 ): VolumeWarning[] {
-  const anonymous = anonymousWarnings({ index, imageVolumes }, before, after);
   if (after === undefined) {
-    return before === undefined ? [] : [...anonymous, ...retainedVolumeWarnings(index, before)];
+    return before === undefined ? [] : retainedVolumeWarnings(index, before);
   }
   const change = before === undefined ? 'replace' : specChange(before.spec, after.spec);
   if (change === 'none') {
@@ -64,8 +57,6 @@ export function volumeWarnings(
     ...(before === undefined
       ? [secondWriterWarnings, startsEmptyWarnings].flatMap(introduced)
       : changedMountWarnings(index, before, after)),
-    ...untrackedWarnings(index, before, after),
-    ...anonymous,
     ...[orderWarnings, failoverWarnings, copyWarnings].flatMap(onRollout),
     ...[otherStackWarnings, labelWarnings, replicaWarnings, sharingWarnings].flatMap(introduced),
     ...introduced(replicationWarnings),
@@ -157,7 +148,11 @@ function copyWarnings(index: VolumeIndex, service: Service): VolumeWarning[] {
     const text = `${volumeTitle(claim)} has different copies on ${nodeNames(copies)}${use}; choose with "swarm volume use ${displayName(claim)} --node NODE"`;
     return [{ ...warning('copies', service, text), ...(wait === undefined ? {} : { isWaiting: true }) }];
   };
-  return isSingle(service) ? usedVolumes(index, service).flatMap(check) : [];
+  return isSingle(service)
+    ? usedVolumes(index, service)
+        .filter(({ claim }) => claim.isFound !== true)
+        .flatMap(check)
+    : [];
 }
 
 function replicaWarnings(index: VolumeIndex, service: Service): VolumeWarning[] {
@@ -168,6 +163,7 @@ function replicaWarnings(index: VolumeIndex, service: Service): VolumeWarning[] 
     !claimsOf(service, { spec: service.spec.task, slot: 2 }).some((other) => other.name === name);
   const remedy = 'for shared data, use a network volume (NFS)';
   return serviceClaims(service)
+    .filter(({ isFound }) => isFound !== true)
     .filter((claim) => isWritableLocal(claim) && index.copies(claim.name).every((c) => isBinding(claim, c)))
     .flatMap((claim) => {
       if (isGlobal(service)) {
@@ -192,7 +188,11 @@ const sharers = (index: VolumeIndex, { name }: VolumeClaim): Service[] =>
 /** The message is the same for all services of a group, so that a plan can show it once. */
 function sharingWarnings(index: VolumeIndex, service: Service): VolumeWarning[] {
   return (isGlobal(service) ? [] : serviceClaims(service)).flatMap((claim) => {
-    if (!isNodeLocal(claim) || index.copies(claim.name).some((copy) => !isBinding(claim, copy))) {
+    if (
+      claim.isFound === true ||
+      !isNodeLocal(claim) ||
+      index.copies(claim.name).some((copy) => !isBinding(claim, copy))
+    ) {
       return [];
     }
     const group = [service, ...sharers(index, claim).filter(({ id }) => id !== service.id)];

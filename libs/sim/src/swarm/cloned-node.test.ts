@@ -1,5 +1,6 @@
 import { Prng } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, conditionOf, SESSION_LEVEL, type Node } from '@skep/model';
+import { acceptClone } from '@skep/orchestrator/control/node-clones';
 import { createService } from '@skep/orchestrator/control/service';
 import { expect, test } from 'vitest';
 import type { WorldExtension } from './world-extension.ts';
@@ -15,6 +16,8 @@ const NODE = 'node4';
 const ADDRESS = '10.1.0.4';
 const OTHER_HOST = 9;
 const OTHER_ADDRESS = '10.1.0.9';
+
+const ADMIN = { actor: { name: 'admin', from: 'test', via: 'system' }, requestId: 'accept' } as const;
 
 class CloneFixture {
   readonly world: SwarmWorld;
@@ -163,7 +166,7 @@ test('a clone backs off, and the condition clears when it is gone', () =>
     expect(fixture.events).toContain('node.condition-cleared');
   }));
 
-test('a clone stays rejected across a failover and a reboot of the original, and takes over once the original is gone', () =>
+test('a clone stays rejected across a failover and a reboot of the original, and until an administrator accepts it', () =>
   runScript(async (fixture) => {
     const clone = fixture.startCopy();
     await fixture.pass(6_000);
@@ -179,7 +182,16 @@ test('a clone stays rejected across a failover and a reboot of the original, and
     await fixture.pass(2_000);
     expect(fixture.original.isConnected).toBe(true);
     fixture.powerOff(fixture.original);
+    // The record outlasts the condition.
+    fixture.powerOff(clone);
     await fixture.pass(55_000);
+    expect(fixture.node?.status.conditions).toBeUndefined();
+    clone.start();
+    await fixture.pass(35_000);
+    expect([clone.isConnected, fixture.node?.status.state]).toEqual([false, 'down']);
+    const leader = fixture.world.hosts.find((host) => host.manager.plane?.isLeading === true)!.manager;
+    await leader.plane!.replica.update(ADMIN, (tx) => void acceptClone(tx, { node: NODE }));
+    await fixture.pass(20_000);
     expect(fixture.node?.status).toMatchObject({ state: 'ready', addr: OTHER_ADDRESS });
     expect(fixture.node?.status.conditions).toBeUndefined();
   }));

@@ -313,7 +313,6 @@ export class ContainerLifecycle {
   async #startNow(entry: ContainerEntry, restartCount: number): Promise<void> {
     const { containers, volumes } = this.#context;
     await volumes.writers.starting(entry.record);
-    const startedAtMs = Date.now();
     // A start that waits for a volume plugin must not hold a slot that other containers need.
     const limit: Limiter = usesPlugin(entry) ? (work) => work() : this.#limitStarts;
     try {
@@ -327,7 +326,8 @@ export class ContainerLifecycle {
           status: 'running',
           pid,
           pidStartTicks,
-          startedAtMs,
+          // After the setup has filled new volumes from the image, and before the process can write to them.
+          startedAtMs: Date.now(),
           finishedAtMs: 0,
           exitCode: 0,
           error: '',

@@ -13,6 +13,7 @@ import { followTransfers } from '../volume/follow.ts';
 import { confirmNodeData } from '../volume/node-data.ts';
 import { requirePlacements } from '../volume/placements.ts';
 import { followSwitchovers } from '../volume/switchovers.ts';
+import { registerNodeAccept } from './accept.ts';
 import { registerNodeAdd } from './add.ts';
 import { registerNodeFailover } from './failover.ts';
 import { printNodes, warnOnEvenManagers } from './list.ts';
@@ -43,6 +44,7 @@ export function registerNode(program: Command): void {
   registerUpdate(node);
   registerDrain(node);
   registerNodeFailover(node);
+  registerNodeAccept(node);
   node
     .command('inspect <node...>')
     .description('show detailed information on nodes ("self" is the connected manager)')

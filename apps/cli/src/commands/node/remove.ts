@@ -11,6 +11,7 @@ import { confirmNodeData } from '../volume/node-data.ts';
 
 interface RemoveOptions {
   readonly force?: boolean;
+  readonly poweredOff?: boolean;
   readonly uninstall?: boolean;
   readonly purge?: boolean;
   readonly identity?: string;
@@ -20,13 +21,17 @@ interface RemoveOptions {
 export function registerNodeRm(node: Command): void {
   node
     .command('rm <node...>')
-    .description('remove nodes that are down, which releases their at-most-once tasks')
+    .description('remove nodes that are down')
     .examples(
       'swarm node rm worker-2',
       'swarm node rm --uninstall worker-2',
       'swarm node rm --uninstall --purge worker-2 ssh://root@10.0.0.2',
     )
-    .option('-f, --force', 'remove the nodes in any state; their at-most-once tasks may then run twice')
+    .option('-f, --force', 'remove the nodes in any state')
+    .option(
+      '--powered-off',
+      'confirm that the hosts are powered off; required while at-most-once tasks wait for them',
+    )
     .option(
       '--uninstall',
       'drain the node, remove it and uninstall Skep over SSH; an ssh://user@host argument after a node sets its address',
@@ -52,7 +57,7 @@ export function registerNodeRm(node: Command): void {
         await confirmNodeData(connection, [name], { question: `Remove ${name} anyway?`, yes: options.yes });
         await connection.client.call('removeNode', {
           params: { node: name },
-          query: { force: options.force === true },
+          query: { force: options.force === true, ...(options.poweredOff === true && { poweredOff: true }) },
         });
         print(name);
       }
@@ -82,7 +87,7 @@ export function parseTargets(args: readonly string[]): RemoveTarget[] {
 async function uninstall(
   connection: Connection,
   targets: readonly RemoveTarget[],
-  { force = false, purge = false, identity, yes }: RemoveOptions,
+  { force = false, purge = false, poweredOff = false, identity, yes }: RemoveOptions,
 ): Promise<void> {
   const connect = hostConnector(identity);
   const failures: HostFailure[] = [];
@@ -102,6 +107,7 @@ async function uninstall(
         connect,
         isPurge: purge,
         isForced: force,
+        isPoweredOff: poweredOff,
         report,
         confirm,
       });

@@ -1,12 +1,12 @@
 import { SwarmError } from '@skep/kernel';
-import { isNodeLocal, isPluginDriver } from '@skep/model';
+import { isPluginDriver } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { note, noteWarnings, print } from '../../terminal/output.ts';
 import { confirmOnTerminal, isInteractive } from '../../terminal/prompts.ts';
 import type { Command } from '../command.ts';
 import { enginePath, readInventory, type Copy, type Inventory } from './copies.ts';
-import { copyTitle, isNodeLost, promotableNodes, readPlacements } from './placements.ts';
+import { copyTitle, isNodeLost, promotableNodes } from './placements.ts';
 
 interface RemoveOptions {
   readonly node?: string;
@@ -20,7 +20,10 @@ export function registerVolumeRemove(volume: Command): void {
     .description('remove volumes; for data directories and copies on lost nodes, remove only the record')
     .examples('swarm volume rm data', 'swarm volume rm --node worker-2 shop_pgdata')
     .option('--node <name>', 'remove the copy on this node; required when there are several')
-    .option('-f, --force', 'remove a bound volume without confirmation, and ignore a missing volume')
+    .option(
+      '-f, --force',
+      'remove a bound volume or the only copy of data without confirmation, and ignore a missing volume',
+    )
     .handle<RemoveOptions>(async ({ connection, options, args }) => {
       const nodes = options.node === undefined ? undefined : [options.node];
       const inventory = await readInventory(connection, { names: args, nodes });
@@ -66,7 +69,7 @@ async function removeFromCluster(
     await removeFromPlugin(connection, copy, options);
     return;
   }
-  const risks = await risksOf(connection, copy);
+  const risks = risksOf(copy);
   const isImplicit = options.node === undefined && inventory.localNodeId !== undefined;
   const isLocal = copy.nodeId === inventory.localNodeId;
   if (risks.length > 0 && isImplicit && !isLocal && !isInteractive()) {
@@ -76,32 +79,30 @@ async function removeFromCluster(
     return;
   }
   noteWarnings(risks);
-  if (risks.length > 0 && options.force !== true) {
-    await confirmOnTerminal(`Delete ${copyTitle(copy)} and all of its files?`);
+  if (risks.length > 0) {
+    await confirm(`Delete ${copyTitle(copy)} and all of its files?`, `removing ${copyTitle(copy)}`, options);
   }
-  // The user has seen the warning about the binding, for which the engine would reject the removal.
-  const force = options.force === true || copy.state === 'bound';
-  await remove(connection, copy, isImplicit && isLocal ? { force } : undefined);
+  const force = options.force === true || risks.length > 0;
+  await remove(connection, copy, { force, isOnThisHost: isImplicit && isLocal });
 }
 
-async function removeFromPlugin(
-  connection: Connection,
-  copy: Copy,
-  { force = false }: RemoveOptions,
-): Promise<void> {
+/** @throws SwarmError unless the user has passed `--force`, or agrees on a terminal. */
+async function confirm(question: string, action: string, { force }: RemoveOptions): Promise<void> {
+  if (force === true) {
+    return;
+  }
+  await confirmOnTerminal(question);
+  if (!isInteractive()) {
+    throw new SwarmError('failed_precondition', `${action} requires confirmation; add --force`);
+  }
+}
+
+async function removeFromPlugin(connection: Connection, copy: Copy, options: RemoveOptions): Promise<void> {
   noteWarnings([
     `plugin ${copy.driver ?? ''} may delete the data of ${copy.name} for every node that uses it`,
   ]);
-  if (!force && !isInteractive()) {
-    throw new SwarmError(
-      'failed_precondition',
-      `removing ${copyTitle(copy)} requires confirmation; add --force`,
-    );
-  }
-  if (!force) {
-    await confirmOnTerminal(`Remove ${copyTitle(copy)}?`);
-  }
-  await remove(connection, copy, undefined);
+  await confirm(`Remove ${copyTitle(copy)}?`, `removing ${copyTitle(copy)}`, options);
+  await remove(connection, copy, { force: true, isOnThisHost: false });
 }
 
 /** Throws for a missing volume unless `--force` is set, and always if the named node did not respond. */
@@ -118,23 +119,23 @@ function checkAbsent({ missing }: Inventory, name: string, { node, force }: Remo
   }
 }
 
-/** `engineOptions` selects the engine of this host, which keeps the errors and exit codes of earlier versions. */
+/** `isOnThisHost` selects the engine of this host, which keeps the errors and exit codes of earlier versions. */
 async function remove(
   connection: Connection,
   copy: Copy,
-  engineOptions: RemoveOptions | undefined,
+  { force, isOnThisHost }: { readonly force: boolean; readonly isOnThisHost: boolean },
 ): Promise<void> {
   // Only the cluster removes the containers of ended tasks together with the volume.
   const { usedBy = [] } = copy;
   const hasOnlyEndedTasks =
     usedBy.length > 0 && usedBy.every((user) => user.taskId !== undefined && !user.isRunning);
-  if (engineOptions !== undefined && !hasOnlyEndedTasks) {
-    await removeFromEngine(connection, copy.name, engineOptions);
+  if (isOnThisHost && !hasOnlyEndedTasks) {
+    await removeFromEngine(connection, copy.name, { force });
     return;
   }
   await connection.client.call('removeVolume', {
     params: { volume: copy.name },
-    query: { node: copy.nodeId },
+    query: { node: copy.nodeId, ...(force && { force }) },
   });
 }
 
@@ -162,8 +163,8 @@ function chooseCopy(
 }
 
 /** Returns the reasons to prompt before deleting a copy. */
-async function risksOf({ client }: Connection, copy: Copy): Promise<string[]> {
-  const { name, nodeId, storage, services, hasData, lastBackup, state, standbys = [] } = copy;
+function risksOf(copy: Copy): string[] {
+  const { name, services, isOnlyCopy = false, lastBackup, state, standbys = [] } = copy;
   const risks =
     state === 'bound'
       ? [`${copyTitle(copy)} holds the data of ${services.join(', ')}, which would start without it`]
@@ -173,18 +174,8 @@ async function risksOf({ client }: Connection, copy: Copy): Promise<string[]> {
     const backup = lastBackup === undefined ? ', and it has no backup' : '';
     return [...risks, `the standbys of ${name} on ${nodes} are deleted too${backup}`];
   }
-  if (storage === undefined || !isNodeLocal({ storage }) || hasData === false || lastBackup !== undefined) {
-    return risks;
-  }
-  const hasOther = (await readPlacements(client))?.items.some(
-    (other) =>
-      other.name === name &&
-      other.nodeId !== nodeId &&
-      other.stale === undefined &&
-      other.hasData !== false &&
-      !isNodeLost(other),
-  );
-  return hasOther === true ? risks : [...risks, `${copyTitle(copy)} is the only copy and has no backup`];
+  const backup = lastBackup === undefined ? 'has no backup' : `its last backup is ${lastBackup.name}`;
+  return isOnlyCopy ? [...risks, `${copyTitle(copy)} is the only copy and ${backup}`] : risks;
 }
 
 /** @throws SwarmError `failed_precondition` if a standby can replace the lost copy. */
@@ -205,23 +196,18 @@ function recordWarnings(copy: Copy, isLost: boolean): string[] {
   ];
 }
 
-async function removeRecord(
-  { client }: Connection,
-  copy: Copy,
-  { force = false }: RemoveOptions,
-): Promise<void> {
+async function removeRecord({ client }: Connection, copy: Copy, options: RemoveOptions): Promise<void> {
   const { name, nodeId, services, state } = copy;
   const isLost = isNodeLost(copy) && state !== 'stale';
   noteWarnings(recordWarnings(copy, isLost));
-  if (!force && isLost && !isInteractive()) {
-    throw new SwarmError(
-      'failed_precondition',
-      `removing the record of ${copyTitle(copy)} requires confirmation; add --force`,
+  const force = isLost || services.length > 0;
+  if (force) {
+    await confirm(
+      `Remove the record of ${copyTitle(copy)}?`,
+      `removing the record of ${copyTitle(copy)}`,
+      options,
     );
   }
-  if (!force && (isLost || services.length > 0)) {
-    await confirmOnTerminal(`Remove the record of ${copyTitle(copy)}?`);
-  }
-  await client.call('forgetVolume', { query: { volume: name, node: nodeId } });
+  await client.call('forgetVolume', { query: { volume: name, node: nodeId, ...(force && { force }) } });
   note(`Removed the record of ${copyTitle(copy)}. No files were deleted.`);
 }

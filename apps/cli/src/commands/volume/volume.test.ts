@@ -55,15 +55,31 @@ describe('volume rm', () => {
   const ENGINE = 'DELETE /docker/volumes/data?force=false';
   const FORCED = 'DELETE /docker/volumes/data?force=true';
   const REST = 'DELETE /volumes/data?node=id-h2';
+  const ONLY = { state: 'unused', users: [], isOnlyCopy: true } satisfies Partial<VolumePlacementView>;
 
   test.each<
     [string, VolumePlacementView[], { flags?: string; exit?: number; writes: string[]; message: RegExp }]
   >([
-    ['warns about the only copy', [placed('h1')], { writes: [FORCED], message: /data of db.*only copy/s }],
+    ['keeps a bound copy', [placed('h1')], { exit: 6, writes: [], message: /data of db.*add --force/s }],
+    [
+      'keeps the only copy',
+      [placed('h1', ONLY)],
+      { exit: 6, writes: [], message: /only copy.*add --force/s },
+    ],
+    [
+      'removes the only copy by force',
+      [placed('h2', ONLY)],
+      { flags: ' -f --node h2', writes: [`${REST}&force=true`], message: /only copy/ },
+    ],
+    [
+      'keeps the binding of a directory',
+      [placed('h2', { type: 'directory' })],
+      { exit: 6, writes: [], message: /add --force/ },
+    ],
     [
       'keeps meaning this host',
       [placed('h1'), placed('h2')],
-      { writes: [FORCED], message: /several copies/ },
+      { flags: ' -f', writes: [FORCED], message: /several copies/ },
     ],
     ['does not guess', [placed('h2'), placed('h3')], { exit: 2, writes: [], message: /--node/ }],
     ['spares data on another node', [placed('h2')], { writes: [ENGINE], message: /add --node h2/ }],
@@ -73,20 +89,25 @@ describe('volume rm', () => {
       { flags: ' --node h2', writes: [REST], message: /^$/ },
     ],
     [
-      'warns if only a stale copy is left',
-      [placed('h2', STALE)],
-      { flags: ' --node h2', writes: [REST], message: /only copy/ },
+      'keeps a stale copy if no other is left',
+      [placed('h2', { ...STALE, isOnlyCopy: true })],
+      { flags: ' --node h2', exit: 6, writes: [], message: /only copy/ },
     ],
     ['keeps an unavailable copy', [placed('h2', UNAVAILABLE)], { exit: 6, writes: [], message: /--force/ }],
     [
       'forgets an unavailable copy by force',
       [placed('h2', UNAVAILABLE)],
-      { flags: ' -f', writes: ['DELETE /volume-placements?volume=data&node=id-h2'], message: /No files/ },
+      {
+        flags: ' -f',
+        writes: ['DELETE /volume-placements?volume=data&node=id-h2&force=true'],
+        message: /No files/,
+      },
     ],
   ])('without a terminal %s', async (_title, copies, { flags = '', exit = 0, writes, message }) => {
     const routes = cluster(copies);
     const reporting = copies.filter(
-      ({ node, nodeState }) => nodeState === 'ready' && (!flags.includes('--node') || node === 'h2'),
+      ({ node, nodeState, type }) =>
+        type === 'volume' && nodeState === 'ready' && (!flags.includes('--node') || node === 'h2'),
     );
     const manager = await fakeManager({
       ...routes,
@@ -99,7 +120,7 @@ describe('volume rm', () => {
 
   test.each([
     ['', 6, []],
-    [' --force', 0, [REST]],
+    [' --force', 0, [`${REST}&force=true`]],
   ])('removes a plugin volume without a terminal only by force (%j)', async (flags, exit, writes) => {
     const copy = placed('h2', { storage: 'network', state: 'unused', users: [] });
     const items = [{ ...reported(copy), driver: 'rclone' }];

@@ -2,7 +2,8 @@ import { posix } from 'node:path';
 
 import { Controller, Inject, Req, Res, type StreamableFile } from '@nestjs/common';
 import { SwarmError } from '@skep/kernel';
-import { VolumeIndex, assertNotInTransfer, boundVolumes, canTransfer } from '@skep/orchestrator';
+import { isPluginDriver } from '@skep/model';
+import { VolumeIndex, assertNotInTransfer, canTransfer, removalRisk } from '@skep/orchestrator';
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
@@ -53,15 +54,15 @@ export class VolumesController {
     const host = this.hosts.resolveNode(query.node);
     const canRemoveTasks = this.hosts.viewAll((tx) => {
       assertNotInTransfer(new VolumeIndex(tx), { name: volume, nodeId: host.nodeId });
-      const bound = boundVolumes(tx, host.nodeId).find(({ name }) => name === volume);
-      if (bound !== undefined && query.force === false) {
-        throw new SwarmError(
-          'failed_precondition',
-          `volume ${volume} is in use by service ${bound.services.join(', ')}; remove the service first, or delete the data with force=true`,
-        );
-      }
       return canTransfer(tx.get('node', host.nodeId));
     });
+    const risk = query.force === true ? undefined : await this.#removalRisk(host.nodeId, volume);
+    if (risk !== undefined) {
+      throw new SwarmError(
+        'failed_precondition',
+        `volume ${volume} ${risk}; to delete the data, add --force (force=true)`,
+      );
+    }
     await this.hosts.send(host.nodeId, {
       ask: 'removeVolume',
       volume,
@@ -117,6 +118,21 @@ export class VolumesController {
       detail: `${path}, ${String(sizeBytes)} bytes`,
     });
     return { ...host, volume, path, sizeBytes };
+  }
+
+  async #removalRisk(nodeId: string, name: string): Promise<string | undefined> {
+    const { risk, storage } = this.hosts.viewAll((tx) => {
+      const index = new VolumeIndex(tx);
+      const copy = index.copyOn(nodeId, name);
+      return { risk: copy && removalRisk(index, copy), storage: copy?.observed?.storage };
+    });
+    if (storage !== 'network') {
+      return risk;
+    }
+    // Only the node can tell a plugin, which may delete the data, from an NFS mount.
+    const volumes = await this.hosts.send(nodeId, { ask: 'volumes', measure: false });
+    const { driver } = volumes.find((each) => each.name === name) ?? {};
+    return isPluginDriver(driver) ? `is stored by the plugin ${driver ?? ''}` : risk;
   }
 
   /** Streams a download. It is audited before the first byte is sent. */

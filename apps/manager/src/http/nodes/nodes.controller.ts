@@ -9,6 +9,7 @@ import { systemReservedOn } from '@skep/model/system-reserved';
 import { assertVersion } from '@skep/orchestrator/control/env';
 import { updateNode } from '@skep/orchestrator/control/node';
 import { exclusionWarnings } from '@skep/orchestrator/control/node-exclusions';
+import { acceptClone } from '@skep/orchestrator/control/node-clones';
 import { failOverNodes } from '@skep/orchestrator/control/node-failover';
 import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
@@ -152,6 +153,19 @@ export class NodesController {
     return { rev, items: value.map(({ id }) => this.#get(id)) };
   }
 
+  @Handles('acceptNodeClone')
+  async acceptClone(
+    @Input() { params, body }: RequestOf<'acceptNodeClone'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'acceptNodeClone'>> {
+    const { rev, value } = await this.writer.write<Node>(
+      caller,
+      { action: 'node.accept', target: targetOf, detail: ({ clones }) => coded('text', clones?.addr ?? '') },
+      (tx) => acceptClone(tx, { node: this.#find(tx, params.node).id, addr: body.addr }),
+    );
+    return { rev, item: this.#get(value.id) };
+  }
+
   @Handles('removeNode')
   async remove(
     @Input() { params, query }: RequestOf<'removeNode'>,
@@ -161,8 +175,12 @@ export class NodesController {
     const context: UpdateContext<void> = toUpdateContext(caller, {
       action: 'node.remove',
       target: targetOf(node),
+      ...(query.poweredOff === true && { detail: coded('text', '--powered-off') }),
     });
-    const { rev } = await this.controlPlane.removeNode(context, node.id, { force: query.force === true });
+    const { rev } = await this.controlPlane.removeNode(context, node.id, {
+      force: query.force === true,
+      poweredOff: query.poweredOff === true,
+    });
     return { rev };
   }
 

@@ -193,7 +193,7 @@ export class ServicesService {
   async scale(change: Target & { readonly replicas: number }, caller: Caller): Promise<Changed> {
     const { spec } = this.controlPlane.view((tx) => resolveService(tx, change.ref));
     if (spec.mode.type === 'replicated' && change.replicas < spec.mode.replicas) {
-      await this.pins.volumes.prepare([spec], 'write');
+      await this.pins.volumes.prepare([spec]);
     }
     return this.#change({ action: 'service.scale', change: 'updated' }, caller, (tx) => {
       const before = resolveService(tx, change.ref);
@@ -216,7 +216,7 @@ export class ServicesService {
 
   async restart(target: Target, caller: Caller): Promise<Changed> {
     const { spec } = this.controlPlane.view((tx) => resolveService(tx, target.ref));
-    await this.pins.volumes.prepare([spec], 'write');
+    await this.pins.volumes.prepare([spec]);
     return this.#change(
       { action: 'service.restart', change: 'updated', trigger: 'restart' },
       caller,

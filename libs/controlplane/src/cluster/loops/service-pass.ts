@@ -43,6 +43,7 @@ import {
   followTargets,
   sidecarEvictionOf,
   syncAwaitedSidecars,
+  syncFoundData,
   syncSidecarFields,
   targetTasksOf,
   type ReconcileInput,
@@ -76,7 +77,8 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     work.recordServicePass(serviceId);
     return false;
   }
-  const routed = syncDefaultOrder(tx, settleHandover(tx, recoverLastGood(tx, syncSidecarFields(tx, stored))));
+  const synced = syncSidecarFields(tx, syncFoundData(tx, stored, context.volumes));
+  const routed = syncDefaultOrder(tx, settleHandover(tx, recoverLastGood(tx, synced)));
   const { service, error } = allocateService(tx, routed, context.allocator);
   if (error !== undefined) {
     work.unallocated.set(serviceId, error);

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 
 import { setJoinTokens, requireCluster } from '@skep/orchestrator/control/cluster';
 import { removeNode, updateNode } from '@skep/orchestrator/control/node';
+import { assertNothingRunsTwice } from '@skep/orchestrator/control/node-failover';
 import { resolveNode } from '@skep/orchestrator/control/resolve';
 import type { WriteTx } from '@skep/store';
 import { newJoinToken } from '@skep/wire';
@@ -44,11 +45,12 @@ export class NodeAdmin {
   async remove(
     context: UpdateContext<void>,
     nodeId: string,
-    options: { readonly force?: boolean },
+    options: { readonly force?: boolean; readonly poweredOff?: boolean },
   ): Promise<UpdateResult<void>> {
     const node = this.#cluster.view((tx) => resolveNode(tx, nodeId));
     if (options.force === true && node.manager !== undefined && node.id !== this.#nodeId) {
       assertRemovable(this.#raft.status().members, node.id);
+      this.#cluster.view((tx) => assertNothingRunsTwice(tx, node, options.poweredOff));
       await this.#raft.changeMembership({ kind: 'remove', nodeId: node.id });
       await this.#cluster.update({ actor: context.actor, requestId: context.requestId }, (tx) => {
         // Read the node again: it may have changed during the membership change.

@@ -13,7 +13,6 @@ const HARMLESS: ReadonlySet<string> = new Set([
   'volume_shared',
   'volume_stop_first',
   'volume_per_slot',
-  'volume_untracked',
 ]);
 
 const isDangerous = ({ code }: FieldProblem): boolean => code.startsWith('volume_') && !HARMLESS.has(code);

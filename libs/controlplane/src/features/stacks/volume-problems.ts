@@ -18,14 +18,10 @@ export interface VolumeProblems {
 }
 
 /** The volume warnings and blockers of one transaction, each message once. */
-export function volumeProblems(
-  tx: ReadTx,
-  updates: readonly ServiceUpdate[],
-  imageVolumes: (image: string) => readonly string[] | undefined,
-): VolumeProblems {
-  const context = { index: new VolumeIndex(tx), imageVolumes };
+export function volumeProblems(tx: ReadTx, updates: readonly ServiceUpdate[]): VolumeProblems {
+  const index = new VolumeIndex(tx);
   const all = updates.flatMap(({ before, after, isForecastWaiting }) =>
-    volumeWarnings(tx, before, after, context).filter(
+    volumeWarnings(tx, before, after, index).filter(
       ({ isWaiting }) => isWaiting !== true || isForecastWaiting !== true,
     ),
   );

@@ -95,7 +95,7 @@ export interface ControlPlane extends ChangesState, WatchesState, ReadsUsage, Re
   removeNode(
     context: UpdateContext<void>,
     nodeId: string,
-    options?: { readonly force?: boolean },
+    options?: { readonly force?: boolean; readonly poweredOff?: boolean },
   ): Promise<UpdateResult<void>>;
   /** Transfers leadership to `nodeId`, or to the most up-to-date manager. */
   transferLeadership(nodeId?: string): Promise<void>;

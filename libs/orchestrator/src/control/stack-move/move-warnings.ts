@@ -34,14 +34,11 @@ export function moveWarnings(tx: ReadTx, plan: MovePlan): string[] {
 }
 
 function serviceWarnings({ original: { spec, webhookId } }: MovedService): string[] {
-  const { name, endpoint, task } = spec;
+  const { name, endpoint } = spec;
   return [
     ...(endpoint?.ports ?? [])
       .filter(({ publishedPort = 0 }) => publishedPort === 0)
       .map(({ targetPort }) => `port ${String(targetPort)} of ${name} can get another published port`),
-    ...(task.container.mounts ?? [])
-      .filter(({ type, source = '' }) => type === 'volume' && source === '')
-      .map((mount) => `the anonymous volume at ${mount.target} of ${name} starts empty`),
     ...(webhookId === undefined ? [] : [`the webhook of ${name} is removed; create it again after the move`]),
   ];
 }

@@ -83,7 +83,10 @@ function usesOf(copy: Volume, services: readonly MovedService[]): Use[] {
     const unbound = copy.stale === undefined ? [isGlobal(original) ? 0 : 1] : [];
     return (bound.length > 0 ? bound.map(({ slot }) => slot) : unbound).flatMap((slot) => {
       const claim = claimsOn(copy, { service: original, slot }).find(({ name }) => name === copy.name);
-      return claim === undefined ? [] : { service, slot, claim, isBound: bound.length > 0 };
+      const isBound = bound.length > 0;
+      return claim === undefined || (claim.isFound === true && !isBound)
+        ? []
+        : { service, slot, claim, isBound };
     });
   });
 }

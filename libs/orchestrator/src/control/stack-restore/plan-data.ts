@@ -115,11 +115,12 @@ function untrackedVolumes(saved: ReadTx, services: readonly Service[]): Map<stri
   );
 }
 
-function hostPathsOf({ spec }: Service): Omission[] {
+function hostPathsOf({ spec, foundData }: Service): Omission[] {
   return (spec.task.container.mounts ?? []).flatMap(({ type, source = '', readOnly }) =>
     type === 'bind' &&
     readOnly !== true &&
     !source.endsWith('.sock') &&
+    foundData?.paths.includes(source) !== true &&
     dataDirectoryOf(source, spec.labels) === undefined
       ? {
           kind: 'mount',
@@ -141,6 +142,13 @@ function skipReason(
     readyNodesNamed(index.tx, volume.nodeName).length === 0
   ) {
     return 'it belongs to a global service, and its node is not ready';
+  }
+  if (
+    replacedStack === undefined &&
+    isDataDirectory(volume.name) &&
+    uses.every(({ claim }) => claim.isFound)
+  ) {
+    return 'it is a host path of the original';
   }
   if (replacedStack === undefined || uses.some(({ claim }) => claim.isWritable)) {
     return undefined;

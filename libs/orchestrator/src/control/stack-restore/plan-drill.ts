@@ -11,6 +11,7 @@ import {
   type Volume,
 } from '@skep/model';
 import { parseBackupCheck, type BackupCheck } from '@skep/model/backup-hooks';
+import { foundMountsOf } from '@skep/model/found-data';
 import type { ReadTx } from '@skep/store';
 
 import { matchesPlacement } from '../../nodes/node-fitness.ts';
@@ -115,13 +116,17 @@ export function checkTaskOf(
     }
     return payload.id;
   };
+  const mounts = [
+    ...new Set([...(container.mounts ?? []), ...foundMountsOf(container.mounts, slot.service.foundData)]),
+  ];
   return defined<TaskSpec>({
     resources: resources?.limits && { limits: resources.limits },
     networks: [{ target: 'none' }],
     container: defined({
       ...withoutHostAccess(container),
       image: digest === undefined ? container.image : `${container.image}@${digest}`,
-      mounts: container.mounts?.flatMap((mount) => scratchMount(tx, mount, slot, scratch)),
+      mounts:
+        mounts.length === 0 ? undefined : mounts.flatMap((mount) => scratchMount(tx, mount, slot, scratch)),
       secrets: container.secrets?.map((each) => ({
         ...each,
         secretId: currentId('secret', each.secretId, each.secretName),
@@ -142,7 +147,9 @@ function scratchMount(
 ): Mount | [] {
   const { type, source = '', target, readOnly } = mount;
   const spec = { container: { image: '', mounts: [mount] } };
-  const [claim] = claimsOf(service, { spec, slot }, { id: origin.nodeId, hostname: origin.nodeName });
+  const claim = claimsOf(service, { spec, slot }, { id: origin.nodeId, hostname: origin.nodeName }).find(
+    (each) => each.mount === mount,
+  );
   const volume = claim && scratch.get(claim.name);
   if (claim !== undefined && volume !== undefined) {
     const subpath =
@@ -157,7 +164,7 @@ function scratchMount(
       volume: defined({ noCopy: true, labels: SCRATCH_LABELS, subpath }),
     });
   }
-  if (claim?.storage === 'local' && !isShared(tx, claim.name)) {
+  if (claim?.storage === 'local' && claim.isFound !== true && !isShared(tx, claim.name)) {
     throw precondition(`the backup has no intact copy of ${claim.name}`);
   }
   if (type === 'volume') {

@@ -185,6 +185,8 @@ function slotsToBind(index: VolumeIndex, service: Service, { volume, slot }: Use
 interface CopyRef {
   readonly volume: string;
   readonly node: string;
+  /** Required if a service is bound to the copy. */
+  readonly force?: boolean | undefined;
 }
 
 /** Removes the record of a copy that no node can delete. Its services then start without its data. */
@@ -219,6 +221,12 @@ export function copyToForget(
   assertNotInTransfer(index, copy);
   if (isCopyLost(tx, copy)) {
     assertNoStandby(tx, copy);
+  }
+  const services = index.boundServices(copy).map(({ spec }) => spec.name);
+  if (services.length > 0 && input.force !== true) {
+    throw precondition(
+      `${name} on ${copy.nodeName} holds the data of service ${services.join(', ')}; to start without it, add --force (force=true)`,
+    );
   }
   const canTrack = !isCopyLost(tx, copy) && supports(tx.get('node', copy.nodeId), 'copyLineage');
   return { copy, isTracked: canTrack && isDataDirectory(name) };

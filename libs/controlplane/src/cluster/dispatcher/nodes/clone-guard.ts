@@ -1,5 +1,6 @@
-import { errorMessage, type Clock, type Timers } from '@skep/kernel';
+import { errorMessage, isDeepEqual, type Clock, type Timers } from '@skep/kernel';
 import { conditionOf, sessionSupports, type Node } from '@skep/model';
+import { withClone } from '@skep/orchestrator/control/node-clones';
 import { encodeFrame, type ManagerMessage } from '@skep/wire';
 
 import { CLOSE_POLICY, type Channel } from '../../../transport/channel.ts';
@@ -17,8 +18,6 @@ const PROBE_MS = 2_000;
 const CONFIRM_MS = { otherAddress: 2_000, sameAddress: 10_000 };
 /** The condition ends when no clone has tried for this long. An agent retries at least every 15 seconds. */
 const EXPIRY_MS = 45_000;
-/** A known clone stays refused until the node has been down for this long, so that the original can reboot. */
-const TAKEOVER_MS = 30_000;
 const ADDRESSES_MAX = 8;
 
 interface Ports extends NodeUpdatePorts {
@@ -42,7 +41,7 @@ interface Applicant {
 /**
  * Prevents two hosts with the same identity from stealing the session from each other. An agent closes its connection
  * before it opens another, so a session that still responds after a new hello belongs to another process. That session
- * is kept.
+ * is kept. A confirmed clone stays rejected until an administrator accepts it, because its volumes are out of date.
  */
 export class CloneGuard {
   readonly #ports: Ports;
@@ -70,13 +69,7 @@ export class CloneGuard {
 
   /** Whether a connection comes from a host that is on record as a clone of its node. Works on every manager. */
   isKnownClone({ peer, remoteAddress }: Channel): boolean {
-    const node = this.#node(peer?.nodeId ?? '');
-    if (node === undefined || remoteAddress === connectedAddress(node)) {
-      return false;
-    }
-    const { state, sinceMs = 0 } = node.status;
-    const isAbandoned = state === 'down' && this.#ports.clock.nowMs() - sinceMs >= TAKEOVER_MS;
-    return cloneAddresses(node).includes(remoteAddress) && !isAbandoned;
+    return this.#node(peer?.nodeId ?? '')?.clones?.rejected.includes(remoteAddress) === true;
   }
 
   /** Calls `open` unless the applicant is a clone. */
@@ -105,7 +98,7 @@ export class CloneGuard {
     const { channel, nodeId } = applicant;
     const current = this.#sessions.of(nodeId);
     if (this.isKnownClone(channel)) {
-      this.#refuse(applicant, current?.remoteAddress ?? connectedAddress(this.#node(nodeId)) ?? '', true);
+      this.#refuse(applicant, current?.remoteAddress ?? this.#node(nodeId)?.clones?.addr ?? '', true);
       return undefined;
     }
     if (current !== undefined) {
@@ -118,13 +111,7 @@ export class CloneGuard {
         return undefined;
       }
     }
-    const session = await open();
-    const node = this.#node(nodeId);
-    const { remoteAddress } = channel;
-    if (session && cloneAddresses(node).includes(remoteAddress) && remoteAddress !== connectedAddress(node)) {
-      this.#store(nodeId, () => undefined);
-    }
-    return session;
+    return open();
   }
 
   /** Agents of every version respond to a request for the logs of an unknown task, with an error. */
@@ -176,11 +163,9 @@ export class CloneGuard {
     }
     this.#expireLater(nodeId);
     const hasRoom = cloneAddresses(node).length < ADDRESSES_MAX;
-    if ((!isListed && hasRoom) || connectedAddress(node) !== addr) {
-      this.#store(nodeId, (known) => ({
-        addr,
-        cloneAddr: [...new Set([...known, cloneAddr])].slice(0, ADDRESSES_MAX).join(', '),
-      }));
+    const isRecorded = node === undefined || isDeepEqual(withClone(node, addr, cloneAddr), node.clones);
+    if ((!isListed && hasRoom) || connectedAddress(node) !== addr || !isRecorded) {
+      this.#store(nodeId, { addr, cloneAddr });
     }
   }
 
@@ -189,7 +174,7 @@ export class CloneGuard {
     const cancel = this.#sessions.timers.after(EXPIRY_MS, () => {
       this.#expiries.delete(nodeId);
       if (cloneAddresses(this.#node(nodeId)).length > 0) {
-        this.#store(nodeId, () => undefined);
+        this.#store(nodeId, undefined);
         // In case that write fails.
         this.#expireLater(nodeId);
       }
@@ -197,16 +182,23 @@ export class CloneGuard {
     this.#expiries.set(nodeId, cancel);
   }
 
-  /** Sets or clears the condition. `paramsOf` gets the clone addresses that are on record. */
-  #store(nodeId: string, paramsOf: (known: readonly string[]) => Record<string, string> | undefined): void {
+  /** Records a clone and raises the condition. Without one, it clears only the condition. */
+  #store(nodeId: string, clone: { readonly addr: string; readonly cloneAddr: string } | undefined): void {
     this.#ports
       .update(systemContext(this.#ports), (tx) => {
         const node = tx.get('node', nodeId);
-        const params = paramsOf(cloneAddresses(node));
-        if (node !== undefined) {
-          const observed = params === undefined ? [] : [{ kind: 'cloned', params }];
-          replaceConditions(tx, node, observed, (kind) => kind === 'cloned');
+        if (node === undefined) {
+          return;
         }
+        if (clone === undefined) {
+          replaceConditions(tx, node, [], (kind) => kind === 'cloned');
+          return;
+        }
+        const { addr, cloneAddr } = clone;
+        const addresses = [...new Set([...cloneAddresses(node), cloneAddr])].slice(0, ADDRESSES_MAX);
+        const observed = [{ kind: 'cloned', params: { addr, cloneAddr: addresses.join(', ') } }];
+        const updated = tx.update('node', { ...node, clones: withClone(node, addr, cloneAddr) });
+        replaceConditions(tx, updated, observed, (kind) => kind === 'cloned');
       })
       .catch((error: unknown) => {
         this.#ports.log.warn({ nodeId, err: errorMessage(error) }, 'failed to store node conditions');

@@ -86,7 +86,9 @@ export class NodeMonitor {
   /** Marks a node that leaves the cluster as down. If that fails, its heartbeat times out. */
   async left({ nodeId, epoch }: SilentNode): Promise<void> {
     if (
-      await this.#write((tx) => advanceNode(tx, { nodeId, epoch, stage: 'down', message: 'left the swarm' }))
+      await this.#write((tx) =>
+        advanceNode(tx, { nodeId, epoch, stage: 'down', message: 'left the swarm', hasLeft: true }),
+      )
     ) {
       this.liveness.forget(nodeId);
     }

@@ -8,6 +8,7 @@ import type { SilentNode } from './node-liveness.ts';
 export interface StageChange extends SilentNode {
   readonly stage: FailoverStage;
   readonly message: string;
+  readonly hasLeft?: true;
 }
 
 const STAGES: readonly FailoverStage[] = ['ready', 'disconnected', 'held', 'down'];
@@ -16,7 +17,7 @@ const STAGES: readonly FailoverStage[] = ['ready', 'disconnected', 'held', 'down
  * Advances the failover of a node whose session with this epoch has ended. Returns false if the node is at that stage
  * or beyond, or has opened a newer session, which the caller may not have seen yet.
  */
-export function advanceNode(tx: WriteTx, { nodeId, epoch, stage, message }: StageChange): boolean {
+export function advanceNode(tx: WriteTx, { nodeId, epoch, stage, message, hasLeft }: StageChange): boolean {
   const node = tx.get('node', nodeId);
   if (node === undefined || node.sessionEpoch !== epoch) {
     return false;
@@ -30,6 +31,7 @@ export function advanceNode(tx: WriteTx, { nodeId, epoch, stage, message }: Stag
     ...node.status,
     state,
     message,
+    hasLeft,
     sinceMs: previous === 'held' ? node.status.sinceMs : tx.nowMs,
     isHeld: stage === 'held' ? true : undefined,
   });

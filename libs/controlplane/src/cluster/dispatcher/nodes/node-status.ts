@@ -1,5 +1,5 @@
 import type { TaskStatus } from '@skep/model';
-import { recordImageDigest } from '@skep/orchestrator';
+import { recordFoundData, recordImageDigest } from '@skep/orchestrator';
 import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -48,6 +48,9 @@ export function applyReports(tx: WriteTx, reports: readonly PendingReport[]): vo
         continue;
       }
       tx.setTaskStatus(taskId, truncateStatus(status));
+      if (status.localData !== undefined) {
+        recordFoundData(tx, task);
+      }
       if (imageDigest !== undefined) {
         recordImageDigest(tx, task, { digest: imageDigest, state: status.state });
       }
