@@ -30,6 +30,7 @@ export {
   DockerHostConfig,
 } from './container-create.ts';
 export { carryOverNativeFields } from './carry-over.ts';
+export { isDeclarativeUpdate } from './read-restrictions.ts';
 export { convertComposeProject } from './compose-project/convert-project.ts';
 export {
   CONFIG_DEFAULTS,

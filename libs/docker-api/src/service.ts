@@ -10,6 +10,7 @@ import {
 import { z } from 'zod';
 
 import { withReadReplicas, withoutReadReplicas } from './autoscaled-replicas.ts';
+import { withReadMarker, withoutReadMarker } from './read-restrictions.ts';
 import { compact, orOmit } from './body.ts';
 import { withDefaultOrder } from './default-order.ts';
 import {
@@ -128,7 +129,7 @@ export function serviceSpecFromDocker(spec: DockerServiceSpec): ServiceSpec {
   const hasDomain = routesOf({ labels: spec.Labels }).length > 0;
   return compact<ServiceSpec>({
     name: spec.Name ?? '',
-    labels: withoutReadReplicas(spec.Labels),
+    labels: withoutReadMarker(withoutReadReplicas(spec.Labels)),
     task: networks === undefined ? task : { ...task, networks },
     mode: modeFromDocker(spec.Mode ?? {}),
     update: spec.UpdateConfig && updateConfigFromDocker(spec.UpdateConfig, hasDomain),
@@ -172,7 +173,7 @@ export function serviceToDocker(service: Service, status?: DockerServiceStatus):
   return compact<DockerService>({
     ID: service.id,
     ...metaToDocker(service),
-    Spec: serviceSpecToDocker(withClientDefaults(withReadReplicas(withDefaultOrder(service)))),
+    Spec: serviceSpecToDocker(withClientDefaults(withReadMarker(withReadReplicas(withDefaultOrder(service))))),
     PreviousSpec: service.previousSpec && serviceSpecToDocker(withClientDefaults(service.previousSpec)),
     Endpoint: endpointToDocker(service.endpoint, service.spec.endpoint),
     UpdateStatus: updateStatusOf(service),

@@ -272,6 +272,11 @@ export const Service = z.strictObject({
    */
   foundData: z.strictObject({ volumes: z.array(z.string()), paths: z.array(z.string()) }).optional(),
   handover: DomainHandover.optional(),
+  /**
+   * The restrictions that the stack's Compose file, and a client that sends complete specs, declared in their last deploy:
+   * a digest of each value, by label. A deploy removes only those that it declared itself.
+   */
+  declaredRestrictions: z.strictObject({ file: Labels.optional(), client: Labels.optional() }).optional(),
   updateStatus: UpdateStatus.optional(),
   stagedUpdate: StagedUpdate.optional(),
   waitingFor: DependencyWait.optional(),

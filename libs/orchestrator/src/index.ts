@@ -239,3 +239,4 @@ export {
 export { sleepGroupsOf, wakeGroup, type SleepGroup } from './sleep/sleep-groups.ts';
 export { advanceStage, type StageDecision, type StageTraffic } from './staged/advance-stage.ts';
 export type { RevisionTraffic } from './staged/canary-analysis.ts';
+export { keptRestrictionWarnings } from './routes/restrictions.ts';

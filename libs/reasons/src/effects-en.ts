@@ -65,6 +65,7 @@ export const effectsEn = {
   'volumeSize.on': 'The volumes of each task will be limited to {value} in total.',
   'volumeSize.changed': 'The size limit of the volumes will change to {value}.',
   'volumeSize.off': 'The volumes will no longer have a size limit.',
+  'restriction.removed': 'The restriction {name} will be removed.',
   'setting.on': 'The setting {name} will be "{value}".',
   'setting.changed': 'The setting {name} will change to "{value}".',
   'setting.off': 'The setting {name} will return to its default.',

@@ -68,6 +68,7 @@ export const effectsFr = {
   'volumeSize.on': 'Les volumes de chaque tâche seront limités à {value} au total.',
   'volumeSize.changed': 'La limite de taille des volumes passera à {value}.',
   'volumeSize.off': 'Les volumes n’auront plus de limite de taille.',
+  'restriction.removed': 'La restriction {name} sera retirée.',
   'setting.on': 'Le paramètre {name} vaudra « {value} ».',
   'setting.changed': 'Le paramètre {name} passera à « {value} ».',
   'setting.off': 'Le paramètre {name} reprendra sa valeur par défaut.',

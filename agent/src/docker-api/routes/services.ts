@@ -5,6 +5,7 @@ import {
   matchesLabels,
   matchesPrefix,
   parseBody,
+  isDeclarativeUpdate,
   isManualScale,
   serviceSpecFromDocker,
   serviceToDocker,
@@ -229,7 +230,11 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     }
     const sent = await withNetworkIds(context, swarm, serviceSpecFromDocker(body));
     const spec = carryOverNativeFields(withoutDefaultOrder(sent, stored), stored.spec);
-    const query = isManualScale(body.Labels, sent) ? { version, scale: true } : { version };
+    const query = {
+      version,
+      ...(isManualScale(body.Labels, sent) ? { scale: true } : {}),
+      ...(isDeclarativeUpdate(body.Labels, stored.spec) ? { declarative: true } : {}),
+    };
     return withCredentials(exchange, (auth) =>
       swarm.call('putService', { ...service, query, body: { ...spec, ...auth } }),
     );

@@ -28,6 +28,15 @@ const UpdateQuery = z.strictObject({
   scale: QueryFlag.optional(),
 });
 
+const ReplaceQuery = z.strictObject({
+  ...UpdateQuery.shape,
+  /**
+   * The spec was not derived from the current one. It then removes only the restrictions that an earlier such request set. This
+   * is the default without `version`.
+   */
+  declarative: QueryFlag.optional(),
+});
+
 const ServicePlan = z.strictObject({
   ...Plan.shape,
   /** The service version that the plan is based on. Pass it to `putService` with `spec`. */
@@ -129,7 +138,7 @@ export const serviceEndpoints = {
     access: 'service.write',
     scope: 'project',
     params: ServiceParams,
-    query: UpdateQuery,
+    query: ReplaceQuery,
     body: ServiceRequest,
     response: changed(ServiceView),
     example: exampleSpec,

@@ -277,10 +277,12 @@ export const SETTINGS = {
   },
 
   'skep.network.allow-from': {
+    isRestriction: true,
     type: sourceRules,
     help: 'only services that may connect to this one, each with optional ports',
   },
   'skep.network.allow-to': {
+    isRestriction: true,
     type: destinationRules,
     help: 'only addresses outside the cluster that the tasks may connect to, each with optional ports',
   },
@@ -330,4 +332,5 @@ export const INTERNAL_LABELS: ReadonlySet<string> = new Set([
   'skep.migrate.origin',
   'skep.migrate.stopped',
   'skep.one-off',
+  'skep.restricted',
 ]);

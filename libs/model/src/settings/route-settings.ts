@@ -32,6 +32,9 @@ function option<K extends keyof Route>(
 }
 
 const OFF = { default: 'false' };
+const RESTRICTION = { isRestriction: true } as const;
+const OF_MAINTENANCE = { optionOf: 'skep.domain.maintenance' };
+const OF_FORWARD_AUTH = { optionOf: 'skep.domain.forward-auth' };
 const domains = listOf('host names, each with an optional path', parseDomain);
 const hosts = listOf('host names', parseHostName);
 
@@ -50,17 +53,18 @@ export const MIDDLEWARE_SETTINGS = {
   ),
   'skep.domain.cors-origins': option('corsOrigins', origins, 'origins that may send cross-origin requests'),
   'skep.domain.compress': option('compress', toggle, 'compress text responses', OFF),
-  'skep.domain.rate-limit': option('rateLimit', rateLimit, 'highest request rate of each client'),
-  'skep.domain.maintenance': option('maintenance', toggle, 'respond with the maintenance page', OFF),
-  'skep.domain.maintenance-allow': option('maintenanceAllow', networks, 'clients exempt from maintenance'),
-  'skep.domain.maintenance-page': option('maintenancePage', page, 'custom page for maintenance mode'),
+  'skep.domain.rate-limit': option('rateLimit', rateLimit, 'highest request rate of each client', RESTRICTION),
+  'skep.domain.maintenance': option('maintenance', toggle, 'respond with the maintenance page', { ...OFF, ...RESTRICTION }),
+  'skep.domain.maintenance-allow': option('maintenanceAllow', networks, 'clients exempt from maintenance', OF_MAINTENANCE),
+  'skep.domain.maintenance-page': option('maintenancePage', page, 'custom page for maintenance mode', OF_MAINTENANCE),
   'skep.domain.error-page': option('errorPage', page, 'custom page for errors of the proxy'),
-  'skep.domain.forward-auth': option('forwardAuth', authDomain, 'service that authenticates each request'),
-  'skep.domain.forward-auth-path': option('forwardAuthPath', authPath, 'path that forward-auth requests'),
+  'skep.domain.forward-auth': option('forwardAuth', authDomain, 'service that authenticates each request', RESTRICTION),
+  'skep.domain.forward-auth-path': option('forwardAuthPath', authPath, 'path that forward-auth requests', OF_FORWARD_AUTH),
   'skep.domain.forward-auth-headers': option(
     'forwardAuthHeaders',
     headerNames,
     'identity headers that the authentication service sets',
+    OF_FORWARD_AUTH,
   ),
   'skep.domain.proxy-protocol': option(
     'proxyProtocol',
@@ -90,9 +94,9 @@ export const ROUTE_SETTINGS = {
   'skep.domain.allow-http': option('allowHttp', flag, 'serve plain HTTP instead of redirecting it', OFF),
   'skep.domain.strip-prefix': option('stripPrefix', flag, "remove the domain's path from requests", OFF),
   'skep.domain.sticky': option('sticky', flag, 'keep each browser on one task, with a session cookie', OFF),
-  'skep.domain.allow': option('allow', networks, 'the only clients that may connect; others get status 403'),
-  'skep.domain.basic-auth': option('basicAuth', secretName, 'secret with the users and their passwords'),
-  'skep.domain.max-body': option('maxBodyBytes', bodySize, 'largest request body; a larger one gets 413'),
+  'skep.domain.allow': option('allow', networks, 'the only clients that may connect; others get status 403', RESTRICTION),
+  'skep.domain.basic-auth': option('basicAuth', secretName, 'secret with the users and their passwords', RESTRICTION),
+  'skep.domain.max-body': option('maxBodyBytes', bodySize, 'largest request body; a larger one gets 413', RESTRICTION),
   'skep.domain.timeout': option(
     'timeoutMs',
     duration('1ms', '24h'),

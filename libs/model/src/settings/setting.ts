@@ -32,6 +32,10 @@ export interface SettingOptions {
   readonly on?: readonly LabelTarget[];
   /** Required in addition to the permission to change the object. */
   readonly permission?: HostPermission;
+  /** It limits access or traffic. It stays through deploys and rollbacks until someone removes it explicitly. */
+  readonly isRestriction?: true;
+  /** The restriction of a route that this setting configures, and with which it stays. */
+  readonly optionOf?: string;
   /** The value is masked like an environment variable. */
   readonly isSensitive?: true;
   /** Adding or removing the label can replace the tasks. */

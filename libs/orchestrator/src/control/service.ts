@@ -35,6 +35,7 @@ import { withManualReplicas } from './autoscale.ts';
 import { pruneServiceCredentials } from './credentials.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
 import { resolveService } from './resolve.ts';
+import { declareRestrictions, keepRestrictions, restrictedRollback } from '../routes/restrictions.ts';
 import { scheduleField } from './schedule-labels.ts';
 import { assertAccessLists, assertDomainsFree } from './service-routes.ts';
 import { resolveServiceSpec } from './service-spec.ts';
@@ -64,6 +65,7 @@ export function createService(
   const resolved = resolveServiceSpec(tx, withDefaultLimits(tx, spec));
   assertAccessLists(tx, resolved, { isStackDeploy });
   const specVersion = nextSpecVersion(tx);
+  const declaredRestrictions = isStackDeploy ? undefined : declareRestrictions({}, 'client', spec);
   const created = tx.create('service', {
     id: env.newId(),
     spec: withAutoscaledReplicas(resolved, undefined),
@@ -75,6 +77,7 @@ export function createService(
     ...scheduleField(tx, spec),
     ...stoppedField(tx, spec),
     ...trafficFields(tx, resolved),
+    ...(declaredRestrictions && { declaredRestrictions }),
   });
   if (!isStackDeploy) {
     assertSidecarRelations(tx, created);
@@ -91,7 +94,9 @@ export interface UpdateServiceInput {
   readonly spec: ServiceSpec;
   /** The version that the client last read. If absent, the update is unconditional. */
   readonly version?: number | undefined;
-  /** See `DomainCheck`. */
+  /** The client did not derive `spec` from the current one, so a restriction that it lacks may stay. */
+  readonly isDeclarative?: boolean | undefined;
+  /** See `DomainCheck`. The stack has also decided about the restrictions. */
   readonly isStackDeploy?: boolean;
   /** `spec` is an earlier revision. Except in a stack deploy, the current image then counts as rolled back. */
   readonly isRollback?: boolean | undefined;
@@ -110,8 +115,10 @@ export interface UpdateServiceInput {
  * @throws SwarmError `not_found`, `version_conflict` "update out of sequence", `unimplemented` for a new name or mode
  * (as in Swarm), and the errors of {@link createService}.
  */
-export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
-  const service = resolveService(tx, input.service);
+export function updateService(tx: WriteTx, given: UpdateServiceInput): Service {
+  const stored = resolveService(tx, given.service);
+  const { spec: restricted, declaredRestrictions } = restrictionsAfter(stored, given);
+  const [service, input] = [{ ...stored, declaredRestrictions }, { ...given, spec: restricted }];
   assertVersion(service, input.version);
   if (service.spec.mode.type !== input.spec.mode.type) {
     throw new SwarmError('unimplemented', 'service mode change is not allowed');
@@ -159,6 +166,20 @@ function defaultsField(
   const isScale = (): boolean =>
     !isDeepEqual(spec.mode, current.mode) && isSameSpec({ ...spec, mode: current.mode }, current);
   return isDeploy === true && !isScale() ? { hasSafeDefaults: true } : {};
+}
+
+function restrictionsAfter(service: Service, input: UpdateServiceInput): Pick<Service, 'spec' | 'declaredRestrictions'> {
+  const { spec } = input;
+  const { declaredRestrictions } = service;
+  if (input.isRollback === true && input.isStackDeploy !== true) {
+    return restrictedRollback(service, spec);
+  }
+  return input.isDeclarative === true
+    ? {
+        spec: keepRestrictions(service, spec, 'client'),
+        declaredRestrictions: declareRestrictions(declaredRestrictions, 'client', spec),
+      }
+    : { spec, declaredRestrictions };
 }
 
 export function startedStatus(startedAtMs: number, isRollback: boolean): UpdateStatus {
@@ -273,7 +294,8 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
     );
   }
   Object.assign(admissionNotes(tx), { isRollback: true, isExempt: target.spec === reservedSpecOf(service) });
-  const before = withAutoscaledReplicas(target.spec, service.spec);
+  const { spec: restricted, declaredRestrictions } = restrictedRollback(service, target.spec);
+  const before = withAutoscaledReplicas(restricted, service.spec);
   // The rollback of a migration is not kept as drift: deploying its release again must run it.
   const isSkipped = isMigration(tx, service);
   const spec = resolveServiceSpec(
@@ -295,6 +317,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
     ...rest,
     ...wakeFields(service, tx.nowMs),
     ...revisionFields(tx, service, { spec, specVersion }),
+    declaredRestrictions,
     ...rollbackRecord(tx, service, spec),
     ...runAfterChange(service, { spec, specVersion }, { isRollback: true }),
     changedFrom: service.version,

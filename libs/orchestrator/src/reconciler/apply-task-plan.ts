@@ -15,6 +15,7 @@ import type { NewObject, WriteTx } from '@skep/store';
 
 import { keepSlotOrder } from '../clock/repair-times.ts';
 import { runAfterChange } from '../pre-start/request-run.ts';
+import { restrictedRollback } from '../routes/restrictions.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { fallbackOf, following, provenFields, runsOnce } from '../tasks/good-revision.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
@@ -138,11 +139,8 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
   if (plan.rollbackTo === undefined) {
     return tx.patch('service', service.id, { ...proven, updateStatus: plan.updateStatus }, { when });
   }
-  const previousSpec = withFreeAddresses(
-    tx,
-    withAutoscaledReplicas(plan.rollbackTo.spec, service.spec),
-    service.id,
-  );
+  const { spec: target, declaredRestrictions } = restrictedRollback(service, plan.rollbackTo.spec);
+  const previousSpec = withFreeAddresses(tx, withAutoscaledReplicas(target, service.spec), service.id);
   const specVersion = nextSpecVersion(tx, service);
   tx.record({
     type: 'serviceRevision',
@@ -165,6 +163,7 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
       ),
       updateStatus: plan.updateStatus,
       spec: previousSpec,
+      declaredRestrictions,
       specVersion,
       lastGood: following(service.lastGood, { spec: previousSpec, specVersion }),
       waitingFor: undefined,

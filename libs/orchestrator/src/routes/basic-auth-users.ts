@@ -1,25 +1,28 @@
 import { decodeText, fail, ok, type Result } from '@skep/kernel';
-import type { Route, Secret, ServiceSpec } from '@skep/model';
+import type { Route, Secret, SecretReference, ServiceSpec } from '@skep/model';
 
 const USERS_MAX = 1000;
 const PASSWORD_HASH = /^(\$(apr1|2[abxy]|[156y])\$.{20,}|\{SHA\}.{28})$/;
 
 /**
- * Returns the ID of a route's `basic-auth` secret. The secret must be one of the service's own, so that it is versioned
+ * Returns the reference to a route's `basic-auth` secret. The secret must be one of the service's own, so that it is versioned
  * with the service and cannot be removed while it is in use.
  */
-export function basicAuthSecretIdOf({ task }: ServiceSpec, { basicAuth: name }: Route): string | undefined {
+export function basicAuthReferenceOf({ task }: ServiceSpec, { basicAuth: name }: Route): SecretReference | undefined {
   if (name === undefined) {
     return undefined;
   }
   const { secrets = [] } = task.container;
-  const reference =
+  return (
     secrets.find(({ file }) => file.name === name || file.name === `/run/secrets/${name}`) ??
     secrets.find(({ secretName }) => secretName === name) ??
     // In a project, the label can have the short name.
-    secrets.find(({ secretName }) => secretName.endsWith(`--${name}`));
-  return reference?.secretId;
+    secrets.find(({ secretName }) => secretName.endsWith(`--${name}`))
+  );
 }
+
+export const basicAuthSecretIdOf = (spec: ServiceSpec, route: Route): string | undefined =>
+  basicAuthReferenceOf(spec, route)?.secretId;
 
 /** Returns the `user:password` lines of a route's basic authentication, or undefined if it has none. */
 export function basicAuthUsersOf(

@@ -70,6 +70,7 @@ export class ServicesController {
         query,
         isDeploy: true,
         toSpec: () => spec,
+        isDeclarative: query.declarative ?? query.version === undefined,
         ...(registryLogin && { registryLogin }),
       },
       caller,

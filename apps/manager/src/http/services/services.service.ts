@@ -28,7 +28,7 @@ import {
   type RegistryCredentials,
   type Service,
 } from '@skep/model';
-import { imageDigestOf } from '@skep/orchestrator';
+import { imageDigestOf, keptRestrictionWarnings } from '@skep/orchestrator';
 import { ignoredReplicasWarnings } from '@skep/orchestrator/control/autoscale';
 import { setServiceCredentials } from '@skep/orchestrator/control/credentials';
 import { qualifyServiceSpec } from '@skep/orchestrator/control/project-names';
@@ -142,6 +142,7 @@ export class ServicesService {
       readonly isRollback?: boolean;
       /** The user wrote the spec. */
       readonly isDeploy?: boolean;
+      readonly isDeclarative?: boolean;
       /** If absent, the service keeps its credentials. */
       readonly registryLogin?: RegistryCredentials;
     },
@@ -163,6 +164,7 @@ export class ServicesService {
         service: before.id,
         spec,
         version: change.query.version,
+        isDeclarative: change.isDeclarative,
         isRollback: change.isRollback,
         isScale: change.query.scale,
         isDeploy: change.isDeploy,
@@ -170,7 +172,7 @@ export class ServicesService {
       this.#setCredentials(tx, after, change.registryLogin);
       const warnings =
         change.isRollback === true ? [] : ignoredReplicasWarnings(spec, before.spec, after.spec);
-      return { before, after, warnings };
+      return { before, after, warnings: [...warnings, ...keptRestrictionWarnings(spec, after.spec)] };
     });
   }
 
@@ -210,7 +212,8 @@ export class ServicesService {
       const input = { service: before.id, to: target.to, version: target.query.version };
       const after = rollbackService(tx, input);
       this.pins.provenance.attest(tx, after.spec);
-      return { before, after };
+      const restored = rollbackTarget(before, target.to)?.spec ?? after.spec;
+      return { before, after, warnings: keptRestrictionWarnings(restored, after.spec) };
     });
   }
 

@@ -3,6 +3,7 @@ import { isDeepEqual } from '@skep/kernel';
 import { routesOf, type Route, type Service, type ServiceSpec } from '@skep/model';
 import { parseAutoscale } from '@skep/model/autoscale-labels';
 import { declaredPortOf } from '@skep/model/port-readiness';
+import { removedRestrictions } from '@skep/model/restrictions';
 import { MANUAL_SCHEDULE, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { findSetting, settingGroupOf, settingNameOf, targetsOf } from '@skep/model/settings';
 import { activeStageOf } from '@skep/model/staged-update';
@@ -38,11 +39,13 @@ export function planEffects(
   usesExposedPorts = false,
 ): Effect[] {
   const [old, next] = [featuresOf(before, usesExposedPorts), featuresOf(after, usesExposedPorts)];
+  const lifted = before && after ? removedRestrictions(before, after) : [];
   const removed = [...old.values()].filter(
-    ({ key, parent }) => !next.has(key) && (parent === undefined || next.has(parent)),
+    ({ key, parent }) => !next.has(key) && !lifted.includes(key) && (parent === undefined || next.has(parent)),
   );
   const changed = [...next.values()].filter((feature) => !isDeepEqual(feature, old.get(feature.key)));
   return [
+    ...lifted.map((label) => toEffect('restriction.removed', { name: settingNameOf(label) })),
     ...removed.map(({ kind, params }) => toEffect(`${kind}.off`, params)),
     ...changed.map(({ key, kind, params, isExposed }) => {
       const verb = old.get(key)?.kind === kind ? 'changed' : 'on';

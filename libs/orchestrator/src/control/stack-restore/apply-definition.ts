@@ -6,6 +6,7 @@ import { restoreImageDigest } from '../../tasks/image-digests.ts';
 import { skipRun } from '../../tasks/skipped-run.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
 import type { ControlEnv } from '../env.ts';
+import { keepRestrictions } from '../../routes/restrictions.ts';
 import { assertStackDomains } from '../service-routes.ts';
 import { createService, removeService, updateService } from '../service.ts';
 import { objectsOfStack, removalOf } from '../stacks/stack-prune.ts';
@@ -79,10 +80,12 @@ export function applyService(
   const { id } =
     existing === undefined
       ? createService(tx, spec, env, true)
-      : updateService(tx, { service: existing.id, spec, isStackDeploy: true, isRollback: true });
+      : updateService(tx, { service: existing.id, spec: keepRestrictions(existing, spec, 'rollback'), isStackDeploy: true, isRollback: true });
   // The data has the migrations of this revision, and of no later one.
   const service = tx.patch('service', id, {
     preStart: undefined,
+    // It is not known which of the restrictions the restored file has.
+    declaredRestrictions: undefined,
     updateStatus: undefined,
     previousSpec: undefined,
     previousSpecVersion: undefined,

@@ -1,4 +1,4 @@
-import { SwarmError, encodeCbor, sha256Hex, memoizeByObject } from '@skep/kernel';
+import { SwarmError, defined, isDeepEqual, encodeCbor, sha256Hex, memoizeByObject } from '@skep/kernel';
 import {
   DATA_SOURCES_LABEL,
   FILE_DIGEST_LABEL,
@@ -21,6 +21,7 @@ import { followedVersion } from '../../tasks/version-range.ts';
 import { deferredDefaultsOf } from '../deferred-defaults.ts';
 import type { ControlEnv } from '../env.ts';
 import { resolveService } from '../resolve.ts';
+import { declareRestrictions, inheritRestrictions, keepRestrictions } from '../../routes/restrictions.ts';
 import { resolveServiceSpec } from '../service-spec.ts';
 import { createService, isRetryable, updateService, withImage, startedStatus } from '../service.ts';
 
@@ -33,7 +34,7 @@ export interface StackChange {
   readonly op: 'create' | 'update' | 'replace' | 'none' | 'remove';
   readonly id: string;
   readonly name: string;
-  /** Set for a service whose definition is unchanged: the spec from the file, which may differ from the running one. */
+  /** Set for a service that may keep drift, such as a restriction: the spec from the file. */
   readonly desired?: ServiceSpec;
   /** The service keeps running, and is removed once the release is live. */
   readonly isDeferred?: boolean;
@@ -56,6 +57,8 @@ interface ServiceDeploy {
   readonly mayRunOnce: boolean;
   /** The secrets and configs whose data changed, as `config/name`. */
   readonly replaced: ReadonlySet<string>;
+  /** The services of the stack before the deploy, by the domains that they restrict. */
+  readonly restricted?: ReadonlyMap<string, Service>;
   readonly env: ControlEnv;
 }
 
@@ -66,9 +69,18 @@ interface ServiceDeploy {
  */
 export function deployService(tx: WriteTx, spec: ServiceSpec, deploy: ServiceDeploy): StackChange {
   const { rollback } = deploy;
-  if (rollback === undefined) {
-    return applyDefinition(tx, spec, deploy);
+  const change = rollback === undefined ? applyDefinition(tx, spec, deploy) : rollBack(tx, spec, deploy, rollback);
+  if (change.op !== 'none') {
+    const service = resolveService(tx, change.id);
+    const declaredRestrictions = declareRestrictions(service.declaredRestrictions, 'file', spec);
+    if (!isDeepEqual(declaredRestrictions, service.declaredRestrictions)) {
+      tx.patch('service', service.id, { declaredRestrictions });
+    }
   }
+  return change;
+}
+
+function rollBack(tx: WriteTx, spec: ServiceSpec, deploy: ServiceDeploy, rollback: StackRollback): StackChange {
   const existing = tx.byName('service', spec.name);
   const served = rollback.served.get(spec.name);
   const isOneShot = restoresOneShot(tx, spec, rollback);
@@ -111,18 +123,22 @@ function servedImage(spec: ServiceSpec, rollback: StackRollback | undefined): st
 function applyDefinition(
   tx: WriteTx,
   spec: ServiceSpec,
-  { image: resolved, isReset, rollback, mayRunOnce, replaced, env }: ServiceDeploy,
+  { image: resolved, isReset, rollback, mayRunOnce, replaced, restricted, env }: ServiceDeploy,
 ): StackChange {
   const image = servedImage(spec, rollback) ?? resolved;
   const existing = tx.byName('service', spec.name);
   const stamped = withDigest(mayRunOnce ? withDefaultRestart(spec, existing) : spec, fileDigest(spec));
+  const origin = rollback === undefined ? 'file' : 'rollback';
+  const withKept = (file: ServiceSpec): ServiceSpec => {
+    const own = existing === undefined || isReset ? file : keepRestrictions(existing, file, origin);
+    const kept = isReset ? own : inheritRestrictions(restricted ?? new Map(), own, origin);
+    return kept === file ? file : withNewPayloads(kept, replaced);
+  };
   if (existing === undefined) {
-    return {
-      kind: 'service',
-      op: 'create',
-      id: createService(tx, withImage(stamped, image), env, true).id,
-      name: spec.name,
-    };
+    const desired = withImage(stamped, image);
+    const kept = withKept(desired);
+    const { id } = createService(tx, kept, env, true);
+    return { kind: 'service', op: 'create', id, name: spec.name, ...(kept === desired ? {} : { desired }) };
   }
   assertSameMode(existing, spec);
   const followed = isReset || rollback !== undefined ? undefined : followedVersion(existing.spec, spec);
@@ -131,13 +147,13 @@ function applyDefinition(
   const isUnchanged = isFromFile(existing.spec, spec) && !isReset;
   // A newer digest from a registry is drift, which a rollback keeps too.
   const build = resolved === imageOf(spec) ? resolved : image;
-  const target = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, build), replaced) : fromFile;
+  const target = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, build), replaced) : withKept(fromFile);
   return {
     kind: 'service',
     op: changeService(tx, existing, target, rollback !== undefined),
     id: existing.id,
     name: spec.name,
-    ...(isUnchanged ? { desired: withTargetReplicas(tx, fromFile) } : {}),
+    ...(target === fromFile ? {} : { desired: withTargetReplicas(tx, fromFile) }),
   };
 }
 
@@ -199,7 +215,7 @@ function changeService(
 }
 
 /**
- * Stamps the file digest and the data sources on up to `limit` services that match the file. The next deploy
+ * Stamps the file digest, the data sources and the declared restrictions on up to `limit` services that match the file. The next deploy
  * stamps the rest. This is not a user change, so it leaves `previousSpec` alone.
  */
 export function stampFileDigests(tx: WriteTx, specs: readonly ServiceSpec[], limit: number): void {
@@ -207,14 +223,18 @@ export function stampFileDigests(tx: WriteTx, specs: readonly ServiceSpec[], lim
   for (const spec of specs) {
     const service = tx.byName('service', spec.name);
     const sources = sourcesIn(spec);
-    const isStamped = (current: ServiceSpec): boolean =>
-      isFromFile(current, spec) && (sources === undefined || sources === sourcesIn(current));
-    if (remaining > 0 && service !== undefined && !isStamped(service.spec)) {
+    const declaredRestrictions = declareRestrictions(service?.declaredRestrictions, 'file', spec);
+    const isStamped = (current: Service): boolean =>
+      isFromFile(current.spec, spec) &&
+      (sources === undefined || sources === sourcesIn(current.spec)) &&
+      isDeepEqual(current.declaredRestrictions, declaredRestrictions);
+    if (remaining > 0 && service !== undefined && !isStamped(service)) {
       const labels = {
         ...service.spec.labels,
         ...(sources === undefined ? {} : { [DATA_SOURCES_LABEL]: sources }),
       };
-      tx.update('service', { ...service, spec: withDigest({ ...service.spec, labels }, fileDigest(spec)) });
+      const stamped = withDigest({ ...service.spec, labels }, fileDigest(spec));
+      tx.update('service', defined({ ...service, spec: stamped, declaredRestrictions }));
       remaining -= 1;
     }
   }

@@ -21,6 +21,7 @@ import { assertManagersSupport, canRecordDeployments } from '../../nodes/manager
 import { admissionNotes } from '../../quota/notes.ts';
 import { reservedRevisionOf } from '../../quota/usage.ts';
 import { assertAccessEntries, countAccessEntries } from '../../routes/access-entries.ts';
+import { servicesByRestrictedDomain } from '../../routes/restrictions.ts';
 import type { ControlEnv } from '../env.ts';
 import { createNetwork } from '../network.ts';
 import { retirePayload } from '../payload-versions.ts';
@@ -177,7 +178,8 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     yield track(deployPayload(tx, 'config', { payload, input, env }));
   }
   const replaced = replacedPayloads(tx.byName('stack', input.name), changes);
-  const options = { isReset: input.isReset === true, rollback, replaced, env };
+  const restricted = servicesByRestrictedDomain(before.values());
+  const options = { isReset: input.isReset === true, rollback, replaced, restricted, env };
   for (const { id } of displacedServices(tx, droppedServices(tx, input), input.services)) {
     yield removalOf(removeService(tx, id));
   }

@@ -1,0 +1,13 @@
+import type { FieldProblem } from '@skep/contract';
+import { keptRestrictionWarnings } from '@skep/orchestrator';
+import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
+import type { ReadTx } from '@skep/store';
+
+/** Names the restrictions that the changed services keep, although the Compose file lacks them. */
+export function restrictionWarnings(tx: ReadTx, changes: readonly StackChange[]): FieldProblem[] {
+  return changes.flatMap(({ op, id, desired }) => {
+    const stored = op === 'none' ? undefined : tx.get('service', id)?.spec;
+    const messages = desired && stored ? keptRestrictionWarnings(desired, stored) : [];
+    return messages.map((message) => ({ path: 'labels', code: 'restriction_kept', message }));
+  });
+}
