@@ -31,7 +31,7 @@ export const ROUTE_OPTIONS = [...FIELDS.keys()].flatMap(
 ) as RouteOption[];
 
 /** The options that apply to a passthrough route. The others need to read HTTP. */
-const PASSTHROUGH_OPTIONS: readonly string[] = ['port', 'protocol', 'allow', 'proxy-protocol'];
+const PASSTHROUGH_OPTIONS: readonly string[] = ['port', 'protocol', 'allow', 'public', 'proxy-protocol'];
 
 /** Returns the label of a route's domains, or of one of its options. */
 export function routeLabelOf(routeName: string, option?: string): string {

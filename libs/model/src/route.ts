@@ -68,6 +68,8 @@ export const Route = z.strictObject({
   allow: z.array(z.string()),
   /** The secret of the service that holds `user:password` lines. */
   basicAuth: z.string().optional(),
+  /** It is meant to be open, although it leads around the access restrictions of another route. */
+  isPublic: z.literal(true).optional(),
   maxBodyBytes: z.int().positive().optional(),
   /** The longest time that a task may take to respond, or pause in its response. */
   timeoutMs: z.int().positive().optional(),

@@ -10,6 +10,7 @@ export const safeDefaultsEn = {
     'safeDefault.internalNetworks':
       'The tasks will no longer connect to anything outside their internal networks.',
     'safeDefault.dns': 'The tasks will no longer resolve outside names, because allow-to is none.',
+    'safeDefault.bypass': 'No port or route will bypass the access restrictions, unless it is marked as public.',
   },
   problems: {
     'safeDefault.localData':
@@ -19,11 +20,13 @@ export const safeDefaultsEn = {
     'safeDefault.dns':
       'The DNS queries of {self} leave the cluster despite allow-to: none, until its next deploy.',
     'safeDefault.metadata': '{self} can reach the metadata service of a cloud until its next deploy.',
+    'safeDefault.bypass': 'A published port or a route bypasses an access restriction of {self} or of a service next to it, so its next deploy will be rejected.',
   },
   next: {
     'safeDefault.localData': NEXT,
     'safeDefault.internalNetworks': NEXT,
     'safeDefault.dns': NEXT,
     'safeDefault.metadata': NEXT,
+    'safeDefault.bypass': 'Remove the port or restrict the route. If it is meant to be open, set skep.public-ports or the route option public.',
   },
 } as const;

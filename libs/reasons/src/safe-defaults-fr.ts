@@ -10,6 +10,7 @@ export const safeDefaultsFr = {
     'safeDefault.internalNetworks':
       'Les tâches ne pourront plus se connecter hors de leurs réseaux internes.',
     'safeDefault.dns': 'Les tâches ne résoudront plus les noms externes, car allow-to vaut none.',
+    'safeDefault.bypass': 'Aucun port ni aucune route ne contournera les restrictions d’accès sans être marqué comme public.',
   },
   problems: {
     'safeDefault.localData':
@@ -20,11 +21,13 @@ export const safeDefaultsFr = {
       'Les requêtes DNS de {self} quittent le cluster malgré allow-to: none, jusqu’à son prochain déploiement.',
     'safeDefault.metadata':
       '{self} a accès au service de métadonnées du cloud jusqu’à son prochain déploiement.',
+    'safeDefault.bypass': 'Un port publié ou une route contourne une restriction d’accès de {self} ou d’un service voisin. Son prochain déploiement sera donc refusé.',
   },
   next: {
     'safeDefault.localData': NEXT,
     'safeDefault.internalNetworks': NEXT,
     'safeDefault.dns': NEXT,
     'safeDefault.metadata': NEXT,
+    'safeDefault.bypass': 'Retirez le port ou restreignez la route. Si l’ouverture est voulue, définissez skep.public-ports ou l’option de route public.',
   },
 } as const;

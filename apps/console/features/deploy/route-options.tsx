@@ -109,6 +109,7 @@ export function RouteOptions({ row, error, secrets, onChange }: OptionsProps) {
       <Group title={t('groups.access')}>
         {text('allow', '192.0.2.0/24')}
         {text('rate-limit', '100/m')}
+        {flag('public')}
         {select('basic-auth', ['', ...secrets], (name) => (name === '' ? t('noAuth') : name))}
         {text('forward-auth', 'auth.example.com')}
         {text('forward-auth-path', '/oauth2/auth')}

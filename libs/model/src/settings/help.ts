@@ -11,6 +11,7 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.domain.sticky': 'garder chaque navigateur sur une tâche, avec un cookie de session',
   'skep.domain.allow': 'seuls clients autorisés ; les autres reçoivent le statut 403',
   'skep.domain.basic-auth': 'secret contenant les utilisateurs et leurs mots de passe',
+  'skep.domain.public': 'accepter que la route contourne les restrictions d’accès d’une autre',
   'skep.domain.max-body': 'taille maximale du corps d’une requête ; au-delà, statut 413',
   'skep.domain.timeout': 'délai maximal de réponse ou de pause d’une tâche ; au-delà, statut 504',
   'skep.domain.access-log': 'écrire un journal d’accès',
@@ -85,6 +86,7 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.readiness.standby-exit-code': 'code de sortie du readiness check pour une tâche saine en standby',
   'skep.mesh.PORT': 'répartition d’un port publié : sur toutes les tâches, ou de préférence en local',
   'skep.expose': 'port par défaut des domaines',
+  'skep.public-ports': 'ports du conteneur publiables bien qu’ils contournent les restrictions d’accès d’un domaine',
   'skep.takeover': 'stacks ou services dont ce service peut reprendre les domaines',
   'skep.network.allow-from': 'seuls services autorisés à se connecter à celui-ci, avec des ports facultatifs',
   'skep.network.allow-to':

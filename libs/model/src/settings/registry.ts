@@ -11,6 +11,7 @@ import {
   exitCode,
   hostName,
   hostPaths,
+  listOf,
   marker,
   memoryUsage,
   names,
@@ -269,6 +270,10 @@ export const SETTINGS = {
     help: 'default port of the domains',
     tolerates: 'placement',
     composeKey: 'expose',
+  },
+  'skep.public-ports': {
+    type: listOf('ports of the container', port.parse),
+    help: 'container ports that may be published, although they bypass the access restrictions of a domain',
   },
   'skep.takeover': {
     type: names,

@@ -96,6 +96,7 @@ export const ROUTE_SETTINGS = {
   'skep.domain.sticky': option('sticky', flag, 'keep each browser on one task, with a session cookie', OFF),
   'skep.domain.allow': option('allow', networks, 'the only clients that may connect; others get status 403', RESTRICTION),
   'skep.domain.basic-auth': option('basicAuth', secretName, 'secret with the users and their passwords', RESTRICTION),
+  'skep.domain.public': option('isPublic', toggle, 'accept that the route bypasses the access restrictions of another', OFF),
   'skep.domain.max-body': option('maxBodyBytes', bodySize, 'largest request body; a larger one gets 413', RESTRICTION),
   'skep.domain.timeout': option(
     'timeoutMs',

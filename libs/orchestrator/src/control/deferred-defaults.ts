@@ -3,6 +3,7 @@ import type { ReadTx } from '@skep/store';
 
 import { hasDeferredData } from '../volumes/found-data.ts';
 import { hasNoDestinations, hasOnlyInternalNetworks } from './network-egress.ts';
+import { bypassesOf } from '../routes/bypasses.ts';
 
 type Affects = (service: Service, tx: ReadTx) => boolean;
 
@@ -16,6 +17,7 @@ const DEFERRED_DEFAULTS = {
   internalNetworks: hasOnlyInternalNetworks,
   dns: hasNoDestinations,
   localData: hasDeferredData,
+  bypass: ({ spec }, tx) => bypassesOf(tx, spec).length > 0,
 } as const satisfies Readonly<Record<string, Affects>>;
 
 export type DeferredDefault = keyof typeof DEFERRED_DEFAULTS;

@@ -23,6 +23,7 @@ import type { ReadTx } from '@skep/store';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertAccessEntries, countAccessEntries } from '../routes/access-entries.ts';
 import { basicAuthUsersOf } from '../routes/basic-auth-users.ts';
+import { bypassesOf } from '../routes/bypasses.ts';
 import { TAKEOVER_LABEL, mayTakeFrom, servicesSharing } from '../routes/domain-handover.ts';
 import { listedRouteOwnersOf, routeOwnersOf, type StoredRouteOwner } from '../routes/route-owners.ts';
 import { filterDomains } from '../routes/served-routes.ts';
@@ -35,6 +36,7 @@ const DOMAINS_MAX = 2000;
 /** Each route change sends all different pages to HAProxy again. */
 const PAGES_MAX = 200;
 const IDENTITY_HEADERS_MAX = 32;
+const BYPASSES_SHOWN = 10;
 
 /** Validates the route labels of a spec whose secrets are resolved, and that it leaves the proxy's ports free. */
 export function assertRoutes(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
@@ -223,6 +225,16 @@ export function assertStackDomains(tx: ReadTx, stack: string, leaving: readonly 
   }
   if (owners.length > 0) {
     assertClusterLimits(listedRouteOwnersOf(tx));
+  }
+}
+
+/** Rejects the deploy of a service with a way around an access restriction. `leaving` names the services that it removes. */
+export function assertNoBypass(tx: ReadTx, spec: ServiceSpec, leaving?: ReadonlySet<string>): void {
+  const fields = bypassesOf(tx, spec, leaving)
+    .slice(0, BYPASSES_SHOWN)
+    .map(({ path, message }) => ({ path, code: 'route_bypass', message }));
+  if (fields.length > 0) {
+    throw new SwarmError('invalid_argument', fields.map(({ message }) => message).join('\n'), { fields });
   }
 }
 

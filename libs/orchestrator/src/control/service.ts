@@ -37,7 +37,7 @@ import { assertVersion, type ControlEnv } from './env.ts';
 import { resolveService } from './resolve.ts';
 import { declareRestrictions, keepRestrictions, restrictedRollback } from '../routes/restrictions.ts';
 import { scheduleField } from './schedule-labels.ts';
-import { assertAccessLists, assertDomainsFree } from './service-routes.ts';
+import { assertAccessLists, assertDomainsFree, assertNoBypass } from './service-routes.ts';
 import { resolveServiceSpec } from './service-spec.ts';
 import {
   assertTargetsListen,
@@ -81,6 +81,7 @@ export function createService(
   });
   if (!isStackDeploy) {
     assertSidecarRelations(tx, created);
+    assertNoBypass(tx, created.spec);
   }
   return created;
 }
@@ -139,12 +140,16 @@ export function updateService(tx: WriteTx, given: UpdateServiceInput): Service {
   } else {
     assertTargetsListen(tx, service, spec);
   }
+  const defaults = defaultsField(service, spec, input);
+  if (defaults.hasSafeDefaults === true && input.isStackDeploy !== true) {
+    assertNoBypass(tx, spec);
+  }
   const updated = replaceSpec(
     tx,
     {
       ...withTrafficFields(tx, service, spec, isRollback),
       ...record,
-      ...defaultsField(service, spec, input),
+      ...defaults,
     },
     isRollback ? spec : specForRetry(service, spec),
     input,

@@ -173,6 +173,16 @@ test('a restriction follows its domain to a renamed service', () => {
   expect(stack.labels('site')).toEqual({ ...ROUTE, 'skep.domain.allow': '10.0.0.0/8' });
 });
 
+test('a rollback opens no earlier port or route around a restriction', () => {
+  const stack = new Stack();
+  const ports = [{ protocol: 'tcp', targetPort: 3000, publishedPort: 8080, publishMode: 'host' } as const];
+  stack.deploy({}, { services: [{ ...stack.spec({ ...ROUTE, 'skep.domain-b': 'b.test' }), endpoint: { ports } }] });
+  stack.deploy({ ...ROUTE, 'skep.domain.allow': '10.0.0.0/8' });
+  stack.rollBack();
+  expect(stack.service().spec.endpoint?.ports).toEqual([]);
+  expect(stack.labels()).toMatchObject({ 'skep.domain.port': '3000', 'skep.domain-b.allow': '10.0.0.0/8' });
+});
+
 describe('basic-auth', () => {
   function protectedStack(first: Labels): Stack {
     const stack = deployed(first);

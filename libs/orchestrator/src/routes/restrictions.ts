@@ -1,6 +1,6 @@
 // Keeps the restrictions of a service through the changes that do not remove them explicitly.
 import { SwarmError, defined, sha256Hex } from '@skep/kernel';
-import { formatDomain, isRouteLabel, routeLabelOf, parseRoutes, routesOf, type Labels, type Service, type ServiceSpec } from '@skep/model';
+import { formatDomain, hasImplicitPort, isRouteLabel, routeLabelOf, parseRoutes, routesOf, type Labels, type Service, type ServiceSpec } from '@skep/model';
 import {
   isAtLeastAsStrict,
   isRestriction,
@@ -11,6 +11,7 @@ import {
 } from '@skep/model/restrictions';
 
 import { basicAuthReferenceOf } from './basic-auth-users.ts';
+import { accessOptionsOf, ownBypassesOf } from './bypasses.ts';
 
 type Declarations = NonNullable<Service['declaredRestrictions']>;
 type Restricted = Pick<Service, 'spec' | 'declaredRestrictions'>;
@@ -80,6 +81,37 @@ function withPasswords(spec: ServiceSpec, from: ServiceSpec): ServiceSpec {
   return missing.length === 0 ? spec : { ...spec, task: { ...spec.task, container: { ...container, secrets } } };
 }
 
+/**
+ * Closes the ways around a restriction that a rollback would open, because it cannot be rejected. A port is left out, and a
+ * route gets the restriction too.
+ */
+function withoutNewBypasses(spec: ServiceSpec, current: ServiceSpec): ServiceSpec {
+  if (!routesOf(current).some((route) => accessOptionsOf(route).length > 0)) {
+    return spec;
+  }
+  const domains = new Set(domainsOf(current));
+  const targets = new Set(current.endpoint?.ports?.map(({ targetPort }) => targetPort));
+  const added = ownBypassesOf(spec).filter(({ via }) =>
+    'targetPort' in via ? !targets.has(via.targetPort) : !via.domains.some((each) => domains.has(formatDomain(each))),
+  );
+  const extended = added.flatMap(({ route, via }) =>
+    ('targetPort' in via ? [] : accessOptionsOf(route)).map((option) => {
+      const label = routeLabelOf(route.name, option);
+      return { label, text: spec.labels?.[label] ?? '', successor: routeLabelOf(via.name ?? '', option) };
+    }),
+  );
+  const ports = spec.endpoint?.ports?.filter((port) => !added.some(({ via }) => via === port));
+  const closed = withRestrictions(spec, spec, extended);
+  if (ports?.length === spec.endpoint?.ports?.length) {
+    return closed;
+  }
+  // A route can take its port from the published one.
+  const routePorts = routesOf(spec)
+    .filter((route) => !hasImplicitPort(spec, route))
+    .map(({ name, port }) => [routeLabelOf(name, 'port'), String(port)] as const);
+  return { ...closed, labels: { ...closed.labels, ...Object.fromEntries(routePorts) }, endpoint: { ...spec.endpoint, ports } };
+}
+
 const routeLabelsOf = ({ labels = {} }: ServiceSpec, isRoute: boolean): Labels =>
   Object.fromEntries(Object.entries(labels).filter(([label]) => isRouteLabel(label) === isRoute));
 
@@ -97,8 +129,9 @@ export function keepRestrictions(
   const kept = mapRestrictions(current, spec)
     .filter(isCandidate)
     .filter((each) => !yieldsTo(each, spec.labels?.[each.successor], declaredRestrictions, origin));
-  const merged = withRestrictions(spec, current, kept);
-  const parsed = kept.some(({ label }) => isRouteLabel(label)) ? parseRoutes(merged) : undefined;
+  const restricted = withRestrictions(spec, current, kept);
+  const merged = origin === 'rollback' ? withoutNewBypasses(restricted, current) : restricted;
+  const parsed = merged !== spec && routesOf(spec).length > 0 ? parseRoutes(merged) : undefined;
   if (parsed?.ok !== false) {
     return merged;
   }

@@ -27,7 +27,7 @@ import { createNetwork } from '../network.ts';
 import { retirePayload } from '../payload-versions.ts';
 import { createPayload } from '../payload.ts';
 import { objectIdsOf } from '../retained-objects.ts';
-import { assertStackDomains } from '../service-routes.ts';
+import { assertNoBypass, assertStackDomains } from '../service-routes.ts';
 import { removeService } from '../service.ts';
 import { assertSidecarRelations } from '../sidecar-checks.ts';
 import { displacedServices, servicesToDefer } from './deferred-removal.ts';
@@ -198,10 +198,17 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     }
     yield* prune(tx, input.name, new Set(kept));
   }
+  const dropped = droppedServices(tx, input);
+  const leaving = new Set(dropped.map(({ spec }) => spec.name));
   for (const service of input.services.flatMap(({ name }) => tx.byName('service', name) ?? [])) {
-    withServiceContext(service.spec.name, () => assertSidecarRelations(tx, service));
+    withServiceContext(service.spec.name, () => {
+      assertSidecarRelations(tx, service);
+      if (rollback === undefined) {
+        assertNoBypass(tx, service.spec, leaving);
+      }
+    });
   }
-  assertStackDomains(tx, input.name, droppedServices(tx, input));
+  assertStackDomains(tx, input.name, dropped);
   assertAccessEntries(tx, accessEntries, countAccessEntries(tx));
 }
 
