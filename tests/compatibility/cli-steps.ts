@@ -76,6 +76,7 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['deployer', 'stack export', 'cli', { output: /idle:/ }],
   ['deployer', 'stack stop', 'cli'],
   ['deployer', 'stack start', 'cli'],
+  ['deployer', 'stack unquarantine', 'cli'],
   ['deployer', 'stack rollback', '--revision 1 cli'],
   ['deployer', 'stack deploy', `--git ${GIT_URL} cli`, { requires: 'stack git' }],
   ['viewer', 'stack git', 'cli', { output: /shop/ }],

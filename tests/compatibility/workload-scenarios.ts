@@ -130,6 +130,9 @@ export const WORKLOAD_SCENARIOS: readonly Scenario[] = [
         await call('stopStack', { params });
         await call('startStack', { params });
       }
+      if (has('unquarantineStack')) {
+        await call('unquarantineStack', { params });
+      }
       await call('removeStack', { params });
     },
   },

@@ -154,6 +154,7 @@ test('route options need current managers, and their problems are reported', asy
     'skep.domain.maintenance': 'true',
     'skep.domain.forward-auth': 'e.test',
     'skep.domain-e': 'e.test',
+    'skep.domain-e.public': 'true',
     'skep.domain.forward-auth-path': '/',
     'skep.domain.request-header.X-Key': 'credential',
     'skep.domain-d': 'd.test',

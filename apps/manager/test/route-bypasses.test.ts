@@ -71,7 +71,7 @@ test.each([
   [
     'a.test',
     'a.test/api',
-    /^s_api: requests to a.test\/api are not covered by allow on a.test of s_web; restrict/,
+    /^s_web: requests to a.test\/api of s_api are not covered by allow on a.test of s_web; restrict/,
   ],
   ['*.a.test', 'x.a.test', /not covered/],
   ['a.test/api', 'a.test', NONE],

@@ -297,6 +297,8 @@ export const Service = z.strictObject({
   schedule: ScheduleState.optional(),
   /** Present while the service's stack is stopped. The service then gets no tasks. */
   stopped: StopRecord.optional(),
+  /** Present while the service's stack is in quarantine. The tasks then reach nothing outside the stack. */
+  isQuarantined: z.literal(true).optional(),
   /** Present while the service has no tasks because it is idle. A request wakes it. */
   sleeping: z.strictObject({ sinceMs: z.int() }).optional(),
   /** When the service last started after a stop or a sleep. The start order applies again from then. */

@@ -71,6 +71,8 @@ export const Stack = z.strictObject({
   failureAction: z.literal('rollback').optional(),
   /** The backup that this revision was restored from. Git sync deploys nothing over it automatically. */
   restoredFrom: z.string().optional(),
+  /** A restored copy, until a user lifts this. Its services have the same mark. */
+  isQuarantined: z.literal(true).optional(),
   /** Present while Git sync is enabled. */
   git: StackGit.optional(),
   /**

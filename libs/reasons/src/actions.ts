@@ -253,6 +253,7 @@ const PHRASES: Readonly<Record<string, Localized>> = {
   'stack.restore': text('Restore a stack', 'Restaurer une stack'),
   'stack.cancelRestore': text('Cancel a stack restore', 'Annuler la restauration d’une stack'),
   'stack.stop': text('Stop a stack', 'Arrêter une stack'),
+  'stack.unquarantine': text('Lift the quarantine of a stack', 'Lever la quarantaine d’une stack'),
   'buildCache.remove': text('Prune the build cache', 'Nettoyer le cache de build'),
   'diskUsage.get': text('View the disk usage', 'Consulter l’utilisation du disque'),
   'logs.remove': text('Remove retained logs', 'Supprimer des logs conservés'),

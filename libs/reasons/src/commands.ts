@@ -193,6 +193,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'manager.many': ['swarm node demote NODE'],
   'service.inProgress': ['swarm service ps {self}'],
   'service.jobInProgress': ['swarm service ps {self}'],
+  'stack.quarantined': ['swarm stack unquarantine {self}'],
   'stack.stopped': ['swarm stack start {self}'],
   'backup.none': ['swarm backup run'],
   'backup.unscheduled': ['swarm backup schedule'],

@@ -402,6 +402,7 @@ export const en = {
     'stack.restoreFailed': 'The restore of stack {name} did not complete: {why}',
     'stack.stopped': '{by} stopped stack {name}.',
     'stack.started': '{by} started stack {name}.',
+    'stack.unquarantined': '{by} lifted the quarantine of stack {name}.',
     'stack.removed': '{by} removed stack {name}.',
     'stack.gitFailed': 'Git sync of stack {name} failed: {why}',
     'task.moved': '{place} moved from {from} to {to}.',

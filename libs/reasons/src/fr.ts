@@ -415,6 +415,7 @@ export const fr: Texts = {
     'stack.restoreFailed': 'La restauration de la stack {name} n’a pas abouti : {why}',
     'stack.stopped': '{by} a arrêté la stack {name}.',
     'stack.started': '{by} a démarré la stack {name}.',
+    'stack.unquarantined': '{by} a levé la quarantaine de la stack {name}.',
     'stack.removed': '{by} a supprimé la stack {name}.',
     'stack.gitFailed': 'La synchronisation Git de la stack {name} a échoué : {why}',
     'task.moved': '{place} a été déplacée de {from} vers {to}.',

@@ -79,6 +79,7 @@ const DESTINATIONS: Readonly<Record<string, Destination>> = {
   'stack restore': stack('backups', ' › Backups'),
   'stack rollback': stack('revisions', ' › Roll back'),
   'stack start': stack('overview', ' › Start'),
+  'stack unquarantine': stack('overview', ' › Lift quarantine'),
   template: page('/stacks/new?way=template', 'New stack › Templates'),
   update: page('/settings/cluster', 'Cluster settings'),
   'update --autolock': setting('Autolock'),

@@ -31,6 +31,8 @@ export const WirePolicy = z.strictObject({
   allowTo: z.array(z.strictObject({ cidr: z.string().optional(), ports: Ports.optional() })).optional(),
   allowProjects: z.array(z.string()).optional(),
   nodePorts: z.array(Ports).optional(),
+  /** The tasks cannot use published ports and domains either, not even those of their own project. */
+  isQuarantined: z.literal(true).optional(),
 });
 export type WirePolicy = z.infer<typeof WirePolicy>;
 

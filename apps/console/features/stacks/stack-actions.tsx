@@ -7,6 +7,7 @@ import {
   List,
   Play,
   RefreshCw,
+  ShieldOff,
   Square,
   Trash2,
   type LucideIcon,
@@ -60,6 +61,16 @@ export function StackActions({ summary, move }: StackActionsProps) {
     command: `swarm stack ${verb} ${name}`,
     act: async () => {
       await syncedCall(`${verb}Stack`, { params });
+    },
+  }));
+  const lifting = useConfirmation(() => ({
+    title: t('unquarantineTitle', { name }),
+    text: t('unquarantineText'),
+    confirm: t('unquarantine'),
+    tone: 'danger',
+    command: `swarm stack unquarantine ${name}`,
+    act: async () => {
+      await syncedCall('unquarantineStack', { params });
     },
   }));
   const removal = useConfirmation(() => ({
@@ -119,6 +130,7 @@ export function StackActions({ summary, move }: StackActionsProps) {
           edit,
           rollback,
           services.length === 0 ? undefined : toggle,
+          stack?.isQuarantined === true ? entry(ShieldOff, t('unquarantine'), () => lifting.open()) : undefined,
           entry(List, t('asList'), () => navigate(routes.services({ q: `stack:${name}` })), {
             blocked: undefined,
           }),
@@ -128,6 +140,7 @@ export function StackActions({ summary, move }: StackActionsProps) {
         ]}
       />
       {stopping.dialog}
+      {lifting.dialog}
       {removal.dialog}
       {isMoving ? (
         <MoveDialog stack={name} onStarted={move.onChanged} onClose={() => setMoving(false)} />

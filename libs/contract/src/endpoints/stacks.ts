@@ -137,6 +137,16 @@ export const stackEndpoints = {
     params: StackParams,
     response: StackSwitched,
   }),
+  unquarantineStack: endpoint({
+    method: 'POST',
+    path: '/stacks/:stack/unquarantine',
+    tag: 'stacks',
+    summary: 'Give a restored copy outbound access, and resume its schedules and automatic deploys',
+    access: 'stack.write',
+    scope: 'project',
+    params: StackParams,
+    response: StackSwitched,
+  }),
   removeStack: endpoint({
     method: 'DELETE',
     path: '/stacks/:stack',

@@ -24,7 +24,7 @@ export function checkStacks({ tx, services }: ClusterState): CheckResult {
   return { checked: names.length, findings };
 }
 
-function storedProblems({ name: self, git, releases, incompleteDeploy }: Stack): Problem[] {
+function storedProblems({ name: self, git, releases, incompleteDeploy, isQuarantined }: Stack): Problem[] {
   const problems: Problem[] = [];
   if (git?.error !== undefined) {
     const { message, sinceMs } = git.error;
@@ -39,6 +39,9 @@ function storedProblems({ name: self, git, releases, incompleteDeploy }: Stack):
   }
   if (incompleteDeploy !== undefined) {
     problems.push({ severity: 'warning', reason: { code: 'stack.incomplete', params: { self } } });
+  }
+  if (isQuarantined === true) {
+    problems.push({ severity: 'info', reason: { code: 'stack.quarantined', params: { self } } });
   }
   return problems;
 }

@@ -14,6 +14,7 @@ import { isExtendedCron, nextTick } from '../schedules/cron.ts';
 import { scheduleLabelProblem, scheduleLabelsOf, scheduleSettingsOf } from '../schedules/settings.ts';
 import { isActive } from '../tasks/slot.ts';
 import { invalidField } from './env.ts';
+import { QUARANTINE_ACTOR, isInQuarantinedStack } from './quarantined-service.ts';
 
 type Labels = ServiceSpec['labels'];
 
@@ -80,10 +81,11 @@ export function scheduleField(tx: WriteTx, spec: ServiceSpec, before?: Service):
   if (spec.labels?.[SCHEDULE_LABELS.cron] === undefined || isSameSchedule(spec.labels, before?.spec.labels)) {
     return schedule === undefined ? {} : { schedule };
   }
+  const suspension = isInQuarantinedStack(tx, spec) ? { suspended: { by: QUARANTINE_ACTOR, sinceMs: tx.nowMs } } : {};
   const [was, is] = [scheduleSettingsOf(before?.spec.labels), scheduleSettingsOf(spec.labels)];
   return schedule !== undefined && was.cron === is.cron && was.timeZone === is.timeZone
     ? { schedule }
-    : { schedule: withNextTick(schedule ?? firstState(tx, before), spec, tx.nowMs) };
+    : { schedule: withNextTick(schedule ?? { ...firstState(tx, before), ...suspension }, spec, tx.nowMs) };
 }
 
 /** A job that gets a schedule while it runs keeps that run. */

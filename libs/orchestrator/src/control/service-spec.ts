@@ -30,6 +30,7 @@ import { assertNewerRules, type NewerRule } from './newer-rules.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { assertPreStart } from './pre-start-checks.ts';
 import { assertOwnReferences, isSameProject } from './project-references.ts';
+import { assertStaysInQuarantine } from './quarantined-service.ts';
 import { assertPortsNotReserved } from './reserved-ports.ts';
 import { resolveNetwork } from './resolve.ts';
 import { assertSchedule } from './schedule-labels.ts';
@@ -76,6 +77,7 @@ export function resolveServiceSpec(
   const task = resolveNetworks(visible, spec.task);
   assertStaticAddresses(tx, { ...spec, task }, ownId);
   const resolved = { ...spec, task: resolvePayloads(visible, task) };
+  assertStaysInQuarantine(tx, resolved, stored);
   assertSecretVariables(tx, resolved.task.container);
   assertRoutes(tx, resolved, ownId);
   assertAutoscale(tx, resolved, stored?.spec);

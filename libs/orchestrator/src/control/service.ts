@@ -34,6 +34,7 @@ import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { withManualReplicas } from './autoscale.ts';
 import { pruneServiceCredentials } from './credentials.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
+import { isInQuarantinedStack } from './quarantined-service.ts';
 import { resolveService } from './resolve.ts';
 import { declareRestrictions, keepRestrictions, restrictedRollback } from '../routes/restrictions.ts';
 import { scheduleField } from './schedule-labels.ts';
@@ -76,6 +77,7 @@ export function createService(
     ...(isJob(spec) ? { jobIteration: 0 } : {}),
     ...scheduleField(tx, spec),
     ...stoppedField(tx, spec),
+    ...(isInQuarantinedStack(tx, spec) ? { isQuarantined: true } : {}),
     ...trafficFields(tx, resolved),
     ...(declaredRestrictions && { declaredRestrictions }),
   });

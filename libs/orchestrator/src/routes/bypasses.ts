@@ -90,7 +90,7 @@ function openPorts(spec: ServiceSpec, route: Route, ports: readonly number[]): B
     .map((via) => {
       const { publishedPort = 0, targetPort } = via;
       const port = (publishedPort === 0 ? [targetPort] : [publishedPort, targetPort]).join(':');
-      const message = `${spec.name}: the published port ${port} bypasses ${describeRestrictions(route)}; remove the port, which a domain does not need, bind it to 127.0.0.1, or mark it as public with the label ${PUBLIC_PORTS_LABEL}=${[...marked, targetPort].join(',')}`;
+      const message = `the published port ${port} bypasses ${describeRestrictions(route)}; remove the port, which a domain does not need, bind it to 127.0.0.1, or mark it as public with the label ${PUBLIC_PORTS_LABEL}=${[...marked, targetPort].join(',')}`;
       return { route, via, path: 'endpoint.ports', message };
     });
 }
@@ -118,7 +118,7 @@ function openRoutes(
       const open = domains.filter((domain) =>
         taskPaths.some((path) => serves(domain, stripPrefix ? domain.path + path : path)),
       );
-      const message = `${spec.name}: requests to ${listDomains(open)} reach the same port and bypass ${describeRestrictions(route)}; ${routeRemedy(via)}`;
+      const message = `requests to ${listDomains(open)} reach the same port and bypass ${describeRestrictions(route)}; ${routeRemedy(via)}`;
       return open.length === 0
         ? []
         : [{ route, via, path: `labels.${routeLabelOf(name)}`, message }];
@@ -157,7 +157,7 @@ function nestedDomains(outer: ServiceSpec, inner: ServiceSpec): Bypass[] {
         .filter(({ domains }) => !domains.some((domain) => formatDomain(domain) === route.forwardAuth))
         .flatMap((via) => {
           const open = via.domains.filter((domain) => route.domains.some((each) => takesFrom(domain, each)));
-          const message = `${inner.name}: requests to ${listDomains(open)} are not covered by ${describeRestrictions(route)} of ${outer.name}; ${routeRemedy(via)}`;
+          const message = `requests to ${listDomains(open)} of ${inner.name} are not covered by ${describeRestrictions(route)} of ${outer.name}; ${routeRemedy(via)}`;
           return open.length === 0 ? [] : [{ route, via, path: 'labels', message }];
         }),
     );

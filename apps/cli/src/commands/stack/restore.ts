@@ -2,7 +2,7 @@ import { LINEARIZABLE, type BodyOf, type StackRestorePlan, type StackRestoreView
 import { SwarmError, defined, formatBytes } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { ago, noteWarnings, print } from '../../terminal/output.ts';
+import { ago, note, noteWarnings, print } from '../../terminal/output.ts';
 import { requireConfirmation } from '../../terminal/prompts.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import type { Command } from '../command.ts';
@@ -28,7 +28,7 @@ interface RestoreOptions extends WaitFlags, PassphraseFlag {
   readonly abandon?: boolean;
 }
 
-/** Registers `swarm stack restore`. */
+/** Registers `swarm stack restore` and `swarm stack unquarantine`. */
 export function registerStackRestore(parent: Command): void {
   const command = parent
     .command('restore <stack>')
@@ -39,7 +39,7 @@ export function registerStackRestore(parent: Command): void {
       'swarm stack restore shop --as staging',
     )
     .option('--from <backup>', 'backup to restore from (default: the one with the newest data)')
-    .option('--as <name>', 'restore an isolated copy under another name')
+    .option('--as <name>', 'restore a copy under another name, in quarantine')
     .option('--to <node>', 'node for a new copy, and for the data of lost nodes')
     .option('--allow-missing', 'accept a backup that lacks some volumes')
     .option('--no-start', 'leave the stack stopped')
@@ -65,6 +65,17 @@ export function registerStackRestore(parent: Command): void {
       } else {
         await restore(connection, stack, options);
       }
+    });
+  parent
+    .command('unquarantine <stack>')
+    .description('give a restored copy outbound access, and resume its schedules and automatic deploys')
+    .examples('swarm stack unquarantine staging')
+    .handle(async ({ connection, args: [stack = ''] }) => {
+      const { changed } = await connection.client.call('unquarantineStack', { params: { stack } });
+      if (changed.length === 0) {
+        note(`no service of stack ${stack} is in quarantine`);
+      }
+      print(stack);
     });
 }
 

@@ -5,6 +5,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { commitRedeploy, planRedeploy, redeployChange } from '@skep/controlplane/redeploy';
 import { SwarmError, defined, isSwarmError, type Clock } from '@skep/kernel';
 import { taggedNameOf, type Service, type ServiceWebhook } from '@skep/model';
+import { assertNotQuarantined } from '@skep/orchestrator/control/quarantined-service';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
@@ -117,6 +118,7 @@ export class WebhookDeployer {
     if (service.webhookId !== webhook.id) {
       throw new SwarmError('permission_denied', 'the webhook was rotated or removed during the request');
     }
+    assertNotQuarantined(service, `redeploy ${service.spec.name}`);
     try {
       authorize(tx, principal, { access, nowMs: this.clock.nowMs() });
     } catch (error) {

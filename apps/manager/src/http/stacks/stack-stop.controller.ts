@@ -1,6 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
+import { unquarantineStack } from '@skep/orchestrator/control/stacks/stack-quarantine';
 import { startStack, stopStack, type StackBatch } from '@skep/orchestrator/control/stacks/stack-stop';
 import type { WriteTx } from '@skep/store';
 
@@ -8,7 +9,7 @@ import { Writer } from '../../audit/writer.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 
-/** Stops and starts stacks. Both requests are idempotent, so a retry completes one that was interrupted. */
+/** Stops and starts stacks, and lifts their quarantine. The requests are idempotent, so a retry completes one that was interrupted. */
 @Controller()
 export class StackStopController {
   constructor(@Inject(Writer) private readonly writer: Writer) {}
@@ -30,6 +31,16 @@ export class StackStopController {
   ): Promise<ResponseOf<'startStack'>> {
     return this.#write(caller, { action: 'stack.start', done: 'started', name }, (tx) =>
       startStack(tx, name),
+    );
+  }
+
+  @Handles('unquarantineStack')
+  unquarantine(
+    @Input() { params: { stack: name } }: RequestOf<'unquarantineStack'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'unquarantineStack'>> {
+    return this.#write(caller, { action: 'stack.unquarantine', done: 'unquarantined', name }, (tx) =>
+      unquarantineStack(tx, name),
     );
   }
 

@@ -33,8 +33,9 @@ interface WatchTarget {
   readonly isReportOnly: boolean;
 }
 
-export function watchSettingOf({ spec, pendingDelete }: Service): WatchSetting {
-  const interval = readSetting(pendingDelete === true ? undefined : spec.labels, IMAGE_WATCH_LABEL);
+export function watchSettingOf({ spec, pendingDelete, isQuarantined }: Service): WatchSetting {
+  const isSuspended = pendingDelete === true || isQuarantined === true;
+  const interval = readSetting(isSuspended ? undefined : spec.labels, IMAGE_WATCH_LABEL);
   if (!interval.ok) {
     return { type: 'invalid', message: interval.error.message };
   }

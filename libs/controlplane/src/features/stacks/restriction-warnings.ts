@@ -1,5 +1,7 @@
 import type { FieldProblem } from '@skep/contract';
+import type { Stack } from '@skep/model';
 import { keptRestrictionWarnings } from '@skep/orchestrator';
+import { quarantineMessage } from '@skep/orchestrator/control/quarantined-service';
 import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import type { ReadTx } from '@skep/store';
 
@@ -11,3 +13,6 @@ export function restrictionWarnings(tx: ReadTx, changes: readonly StackChange[])
     return messages.map((message) => ({ path: 'labels', code: 'restriction_kept', message }));
   });
 }
+
+export const quarantineWarnings = ({ name, isQuarantined }: Stack): FieldProblem[] =>
+  isQuarantined === true ? [{ path: '', code: 'quarantined', message: quarantineMessage(name) }] : [];

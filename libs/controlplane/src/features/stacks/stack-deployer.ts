@@ -29,7 +29,7 @@ import { imageWarnings } from './image-warnings.ts';
 import { composeError } from './parse-compose.ts';
 import { assertPlan, toPlan, toPlanAction, releaseCapacity } from './plan-builder.ts';
 import { assertCurrentRevision, resolveRevisionRequest, servedSpecs } from './rollback-request.ts';
-import { restrictionWarnings } from './restriction-warnings.ts';
+import { quarantineWarnings, restrictionWarnings } from './restriction-warnings.ts';
 import { routeWarnings } from './route-warnings.ts';
 import { withSecretValues } from './secret-resolver.ts';
 import { settingWarnings } from './setting-warnings.ts';
@@ -458,6 +458,7 @@ export class StackDeployer<C extends Requester> {
       actions,
       warnings: [
         ...settingWarnings(stack),
+        ...quarantineWarnings(result.stack),
         ...restrictionWarnings(tx, result.changes),
         ...routeWarnings(tx, changed),
         ...socketWarnings(changed, tx.list('node').length),

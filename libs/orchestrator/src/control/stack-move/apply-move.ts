@@ -15,6 +15,7 @@ import { changedFromOf, type ControlEnv } from '../env.ts';
 import { createPayload } from '../payload.ts';
 import { assertStackDomains } from '../service-routes.ts';
 import { applyService } from '../stack-restore/apply-definition.ts';
+import { quarantineStack } from '../stacks/stack-quarantine.ts';
 import { stopAll } from '../stacks/stack-stop.ts';
 import { putStack, removeStack, type DeployStackResult } from '../stacks/stack.ts';
 import type { MovedData } from './moved-data.ts';
@@ -149,5 +150,6 @@ function putMovedStack(tx: WriteTx, { moved, move, before }: Succession, env: Co
     }),
     env,
   );
-  return restoredFrom === undefined ? stack : tx.update('stack', { ...stack, restoredFrom });
+  const marked = restoredFrom === undefined ? stack : tx.update('stack', { ...stack, restoredFrom });
+  return before?.isQuarantined === true ? quarantineStack(tx, marked) : marked;
 }

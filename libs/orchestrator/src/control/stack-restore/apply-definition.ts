@@ -10,6 +10,7 @@ import { keepRestrictions } from '../../routes/restrictions.ts';
 import { assertStackDomains } from '../service-routes.ts';
 import { createService, removeService, updateService } from '../service.ts';
 import { objectsOfStack, removalOf } from '../stacks/stack-prune.ts';
+import { quarantineStack } from '../stacks/stack-quarantine.ts';
 import type { StackChange } from '../stacks/stack-service.ts';
 import { deployStackBatch, putStack, type DeployStackResult } from '../stacks/stack.ts';
 import { belongsTo } from './saved-stack.ts';
@@ -48,7 +49,8 @@ export function applyDefinition(tx: WriteTx, restore: Restore, env: ControlEnv):
     ...definition.services.map((service) => applyService(tx, service, env)),
   ];
   assertStackDomains(tx, stack, []);
-  return { stack: putRevision(tx, restore, env), changes };
+  const restored = putRevision(tx, restore, env);
+  return { stack: definition.isQuarantined === true ? quarantineStack(tx, restored) : restored, changes };
 }
 
 function assertNamesFree(tx: ReadTx, { stack, definition }: Restore): void {

@@ -88,6 +88,7 @@ export function savedDefinition(
     variables: file?.variables,
     packed: file?.copies?.find(({ revision }) => revision === file.revision)?.packed,
     failureAction: stack?.failureAction,
+    isQuarantined: stack?.isQuarantined,
   });
 }
 

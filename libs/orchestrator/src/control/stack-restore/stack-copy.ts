@@ -49,6 +49,7 @@ export class StackCopy {
       all.map(({ spec, data }) => ({ data, spec: belongsTo(from, spec) ? this.#adopt(spec) : spec }));
     // The Compose file stays behind, because it has the ports and the volume names of the original.
     this.definition = {
+      isQuarantined: true,
       services: source.services.map((service) => ({ ...service, spec: this.#service(service.spec) })),
       networks: source.networks.map((spec) => this.#network(spec)),
       secrets: payloads(source.secrets),

@@ -10,8 +10,10 @@ import { expect, test } from 'vitest';
 
 import { VolumeCluster, mount, withMounts } from '../../testing/volume-cluster.ts';
 import { enterPhase, nextTransferStep } from '../../volumes/transfer-steps.ts';
+import { createNetwork } from '../network.ts';
 import { createService, rollbackService } from '../service.ts';
 import { isGitSyncPaused } from '../stacks/stack-hold.ts';
+import { unquarantineStack } from '../stacks/stack-quarantine.ts';
 import { stackRollbackTarget } from '../stacks/stack-releases.ts';
 import { startStack } from '../stacks/stack-stop.ts';
 import { deployStack, removeStack } from '../stacks/stack.ts';
@@ -179,6 +181,38 @@ test('replaces the data while no task runs, and starts the saved revision withou
   expect(isGitSyncPaused(shop.view, 'shop')).toBe(true);
   shop.release(3);
   expect(isGitSyncPaused(shop.view, 'shop')).toBe(false);
+});
+
+test('a copy stays in quarantine through deploys, until a user lifts it', () => {
+  const shop = new Shop();
+  expect(shop.start({ as: 'copy' }).warnings.join()).toContain('swarm stack unquarantine copy');
+  shop.runControllers();
+  const quarantined = (): string[] =>
+    shop.view.list('service').flatMap(({ spec, isQuarantined }) => (isQuarantined === true ? spec.name : [])).sort();
+  expect(quarantined()).toEqual(['copy_db', 'copy_web', 'copy_worker1']);
+
+  const deploy = (target = 'none'): unknown => {
+    const job: ServiceSpec = {
+      name: 'copy_mail',
+      labels: { [STACK_LABEL]: 'copy', 'skep.schedule': '* * * * *' },
+      task: { container: { image: 'app' }, networks: [{ target }] },
+      mode: { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
+    };
+    const input = { name: 'copy', services: [job], secrets: [], configs: [], networks: [], deployedBy: 'ada' };
+    return shop.run((tx) => deployStack(tx, { ...input, isReset: true }, shop));
+  };
+  const nextTickMs = () => shop.view.byName('service', 'copy_mail')?.schedule?.nextTickMs;
+  shop.run((tx) => createNetwork(tx, { name: 'shared', driver: 'overlay' }, shop));
+  expect(() => deploy('shared')).toThrow('cannot connect copy_mail to the network shared');
+  expect(() => deploy('host')).toThrow('cannot connect copy_mail to the network host');
+  deploy();
+  expect(quarantined()).toContain('copy_mail');
+  expect([nextTickMs(), isGitSyncPaused(shop.view, 'copy')]).toEqual([undefined, true]);
+
+  shop.run((tx) => unquarantineStack(tx, 'copy'));
+  expect(quarantined()).toEqual([]);
+  expect([nextTickMs(), isGitSyncPaused(shop.view, 'copy')]).toEqual([expect.any(Number), false]);
+  deploy('shared');
 });
 
 test.each(['failed', 'cancelled'])('a restore that has %s while staging stops no task', (phase) => {

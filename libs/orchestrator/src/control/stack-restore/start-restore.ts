@@ -18,6 +18,7 @@ import { precondition, repinned } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { invalidField, type ControlEnv } from '../env.ts';
 import { findProject } from '../projects.ts';
+import { quarantineMessage } from '../quarantined-service.ts';
 import { assertNoStackOperation } from '../stacks/stack-hold.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';
 import { restoreVolumes } from '../volumes/volume-restore.ts';
@@ -290,9 +291,7 @@ function warningsOf(
     ...volumes
       .filter(({ copy }) => copy.isDamaged === true)
       .map(({ copy }) => `the copy of ${copy.name} is marked as damaged`),
-    ...(as === undefined
-      ? []
-      : [`the copy has the environment and secrets of ${source}, so it can reach the same external systems`]),
+    ...(definition.isQuarantined === true ? [quarantineMessage(stack)] : []),
     ...objectsOfStack(saved, source)
       .services.filter(({ lastGood }) => lastGood !== undefined)
       .map(

@@ -16,7 +16,8 @@ export function holderOf(tx: ReadTx, stack: string | undefined): StackRestore | 
 export const isGitSyncPaused = (tx: ReadTx, stack: string): boolean =>
   isBeingRestored(tx, stack) ||
   activeMoveOf(tx, stack) !== undefined ||
-  tx.byName('stack', stack)?.restoredFrom !== undefined;
+  tx.byName('stack', stack)?.restoredFrom !== undefined ||
+  tx.byName('stack', stack)?.isQuarantined === true;
 
 /** Whether a transfer must not finish yet, because its stack has not stopped. */
 export function awaitsStackStop(tx: ReadTx, { groupId = '' }: VolumeTransfer): boolean {

@@ -64,7 +64,7 @@ function changeAll(tx: ReadTx, stack: string, change: () => StackBatch): void {
   }
 }
 
-function changeBatch(pending: readonly Service[], change: (service: Service) => void): StackBatch {
+export function changeBatch(pending: readonly Service[], change: (service: Service) => void): StackBatch {
   const batch = pending.slice(0, BATCH_MAX);
   batch.forEach(change);
   return { changed: batch.map(({ spec }) => spec.name), hasMore: batch.length < pending.length };

@@ -413,7 +413,7 @@ export function putStack(tx: WriteTx, input: PutStackInput, env: ControlEnv): St
     revision,
     ...(copies === undefined ? {} : { copies }),
     ...(canRecordDeployments(tx) ? { releases, deployedAtMs: tx.nowMs } : {}),
-    ...defined({ failureAction: input.failureAction }),
+    ...defined({ failureAction: input.failureAction, isQuarantined: existing?.isQuarantined }),
     deployedBy: input.deployedBy,
     ...(input.source === undefined ? {} : { source: input.source }),
     ...(input.variables === undefined ? {} : { variables: { ...input.variables } }),

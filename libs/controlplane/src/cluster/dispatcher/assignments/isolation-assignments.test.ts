@@ -56,3 +56,11 @@ test('a policy arrives before its task, which an older agent does not get', () =
   ]);
   expect(sentTo(cluster, 9)).toEqual(['routes', 'mesh', 'endpoint']);
 });
+
+test('a quarantine overrides the destinations that the spec allows', () => {
+  const cluster = clusterWith('web', { 'skep.network.allow-to': '*:443', 'skep.network.node-ports': '22' });
+  cluster.put('service', { ...cluster.view.get('service', 'service1')!, isQuarantined: true });
+  expect(cluster.assignmentsOf('n3', SESSION_LEVEL).find(({ kind }) => kind === 'policy')).toMatchObject({
+    value: { allowTo: [], nodePorts: [], isQuarantined: true },
+  });
+});

@@ -12,7 +12,7 @@ import {
 import { hasNetworkPolicy, networkPolicyOf } from '@skep/model/network-policy';
 import { ipv6AddressesOf } from '@skep/model/node-addresses';
 import { projectOf, type ReadTx } from '@skep/store';
-import { ISOLATION_ID, type WireHostPorts, type WireIsolation, type WireRoutes } from '@skep/wire';
+import { ISOLATION_ID, type WireHostPorts, type WireIsolation, type WirePolicy, type WireRoutes } from '@skep/wire';
 
 import type { AssignmentView, ChangedObject } from './assignment-view.ts';
 import { withFingerprint, type DesiredObject } from './change-cache.ts';
@@ -123,6 +123,16 @@ export function isIsolationCurrent(
   );
 }
 
+/** A quarantine overrides whatever the spec allows the tasks to connect to. */
+function policyOf(tx: ReadTx, service: Service | undefined): WirePolicy | undefined {
+  if (service === undefined || (service.isQuarantined !== true && !hasNetworkPolicy(service.spec))) {
+    return undefined;
+  }
+  const { id, spec, isQuarantined } = service;
+  const policy = { serviceId: id, ...networkPolicyOf(spec, projectOf(tx, spec.name)) };
+  return isQuarantined === true ? { ...policy, allowTo: [], nodePorts: [], isQuarantined } : policy;
+}
+
 function changeOf(
   view: AssignmentView,
   kind: IsolationKind,
@@ -135,15 +145,8 @@ function changeOf(
       return value && { op: 'put', kind, id: ISOLATION_ID, value };
     }
     case 'policy': {
-      const spec = tx.get('service', id)?.spec;
-      return spec && hasNetworkPolicy(spec)
-        ? {
-            op: 'put',
-            kind,
-            id,
-            value: { serviceId: id, ...networkPolicyOf(spec, projectOf(tx, spec.name)) },
-          }
-        : undefined;
+      const value = policyOf(tx, tx.get('service', id));
+      return value && { op: 'put', kind, id, value };
     }
     case 'hostPorts': {
       const task = tx.get('task', id);

@@ -148,7 +148,7 @@ export function reachOf(service: Service): string[] {
     ...networkIdsOfService(service),
     ...(ingressPortsOf(service).length === 0 ? [] : [EVERYWHERE]),
     ...(servedRoutesOf(service).length === 0 ? [] : [ROUTED]),
-    ...(hasNetworkPolicy(service.spec) ? [RESTRICTED] : []),
+    ...(hasNetworkPolicy(service.spec) || service.isQuarantined === true ? [RESTRICTED] : []),
     ...basicAuthSecretIdsOf(service).map(guardedBy),
   ];
   return [...new Set(networkIds)];
