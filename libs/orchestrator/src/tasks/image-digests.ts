@@ -13,7 +13,7 @@ import {
   type Task,
   type TaskSpec,
 } from '@skep/model';
-import type { ReadTx, WriteTx } from '@skep/store';
+import { projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import { canStoreDigests } from '../nodes/manager-level.ts';
 import { immutablePart } from './spec-change.ts';
@@ -49,6 +49,14 @@ function revisionSpecOf(service: Service, task: Task): TaskSpec | undefined {
   const spec = task.oneOff === undefined ? task.spec : serviceOfTask(service, task).spec.task;
   return pinnedDigestOf(image) === undefined && spec.container.image === image ? spec : undefined;
 }
+
+/** A tag from before the project had signing keys stays at the digest that ran, because nobody has verified a newer one. */
+const requiresSignatures = (tx: ReadTx, { spec }: Service): boolean =>
+  tx.get('project', projectOf(tx, spec.name))?.quota?.signingKeys !== undefined;
+
+/** Returns the settings that decide whether a service follows its tag. */
+export const digestSettingsOf = (tx: ReadTx, service: Service | undefined): Settings =>
+  service !== undefined && requiresSignatures(tx, service) ? { pinDigests: true } : tx.cluster();
 
 /** Without `pinDigests`, the current revision follows its tag until an update or a rollback supersedes it. */
 function isPinned(service: Service, entry: RevisionDigest, cluster: Settings): boolean {
@@ -104,7 +112,7 @@ export function recordImageDigest(
   const isDue =
     entry === undefined
       ? state === 'preparing' || canStoreDigests(tx)
-      : hasStarted && entry.digest !== digest && !isPinned(service, entry, tx.cluster());
+      : hasStarted && entry.digest !== digest && !isPinned(service, entry, digestSettingsOf(tx, service));
   if (isDue) {
     storeEntry(tx, service, { specHash: specHashOf(spec), digest, specVersion: service.specVersion });
   }
@@ -119,23 +127,37 @@ export function restoreImageDigest(tx: WriteTx, service: Service, digest: string
 }
 
 function storeEntry(tx: WriteTx, service: Service, entry: RevisionDigest): void {
+  tx.patch('service', service.id, { imageDigests: withEntry(service, entry) });
+}
+
+function withEntry(service: Service, entry: RevisionDigest): RevisionDigest[] {
   const retained = new Set(retainedSpecs(service).map(({ task }) => specHashOf(task)));
   const others = (service.imageDigests ?? []).filter(({ specHash }) => specHash !== entry.specHash);
-  const imageDigests = [entry, ...others].filter(
+  return [entry, ...others].filter(
     ({ specHash }, index) => index < RECENT_MAX || retained.has(specHash),
   );
-  tx.patch('service', service.id, { imageDigests });
 }
 
 /**
  * Returns the digests for a new release of `spec`, which resolves its tag again. The digest stays if the last good
- * revision has the same containers, or if the release keeps one.
+ * revision has the same containers, if the release keeps one, or if the project requires signatures.
  */
 export function digestsForRelease(
   tx: ReadTx,
   service: Service,
   spec: ServiceSpec,
 ): Pick<Service, 'imageDigests'> {
+  const { image } = spec.task.container;
+  const running =
+    pinnedDigestOf(image) === undefined && requiresSignatures(tx, service)
+      ? retainedSpecs(service)
+          .filter(({ task }) => task.container.image === image)
+          .map((each) => imageDigestOf(service, each))
+          .find((digest) => digest !== undefined)
+      : undefined;
+  if (running !== undefined) {
+    return { imageDigests: withEntry(service, { specHash: specHashOf(spec.task), digest: running }) };
+  }
   const entry = entryOf(service, spec.task);
   if (entry === undefined) {
     return {};

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+
+import { setProjectQuota } from '../control/quota.ts';
+import { createService, restartService } from '../control/service.ts';
+import { newTask } from '../reconciler/apply-task-plan.ts';
+import { digestSettingsOf, imageOfTask, recordImageDigest } from '../tasks/image-digests.ts';
+import { TestStore, aSpec } from '../testing/test-store.ts';
+
+const DIGEST = `sha256:${'1'.repeat(64)}`;
+
+test('a service stops following its tag when its project gets signing keys', () => {
+  const store = new TestStore();
+  const { id } = store.run((tx) => createService(tx, aSpec('web'), store));
+  const service = () => store.view.get('service', id)!;
+  const task = () => newTask(service(), { slot: 1, desiredState: 'running' }, { id: 'task', nowMs: 1 });
+  const image = () => imageOfTask(service(), task(), digestSettingsOf(store.view, service())).image;
+  store.run((tx) => recordImageDigest(tx, task(), { digest: DIGEST, state: 'preparing' }));
+  expect(image()).toBe('sample');
+
+  store.run((tx) => setProjectQuota(tx, 'default', { signingKeys: ['key'] }));
+  expect(image()).toBe(`sample@${DIGEST}`);
+  store.run((tx) => restartService(tx, { service: id }));
+  expect(image()).toBe(`sample@${DIGEST}`);
+});
