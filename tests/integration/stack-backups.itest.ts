@@ -125,9 +125,31 @@ test('restores a copy without touching the original', async () => {
   ).toBe('old_data');
 
   const body = ['--detach', '--no-resolve-image', '--stop-signal=KILL', '--publish=8081:80', fixture.image];
-  await fixture.dockerOk('h1', 'service', 'create', '--name=live', ...body, 'sh', '-c', 'echo ok >/tmp/index.html; exec httpd -f -h /tmp');
+  await fixture.dockerOk(
+    'h1',
+    'service',
+    'create',
+    '--name=live',
+    ...body,
+    'sh',
+    '-c',
+    'echo ok >/tmp/index.html; exec httpd -f -h /tmp',
+  );
   const reaches = async (service: string): Promise<boolean> =>
-    (await fixture.swarm('h1', 'exec', service, 'timeout', '3', 'wget', '-Y', 'off', '-qO-', 'http://10.88.0.1:8081/')).exitCode === 0;
+    (
+      await fixture.swarm(
+        'h1',
+        'exec',
+        service,
+        'timeout',
+        '3',
+        'wget',
+        '-Y',
+        'off',
+        '-qO-',
+        'http://10.88.0.1:8081/',
+      )
+    ).exitCode === 0;
   await waitUntil('the original reaches the published port', () => reaches('shop_web'), WAIT);
   expect(await reaches('old_web')).toBe(false);
   await swarm('stack', 'unquarantine', 'old');

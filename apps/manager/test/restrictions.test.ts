@@ -41,13 +41,19 @@ test('a manual restriction stays with a notice, until an update with a version r
   await client.call('patchService', { params, body: { labels: { [FROM]: 'none' } } });
 
   const plan = await client.call('planStack', file('b', { environment: { A: '1' } }));
-  expect(plan.warnings).toMatchObject([{ code: 'restriction_kept', message: expect.stringContaining(remedy) }]);
+  expect(plan.warnings).toMatchObject([
+    { code: 'restriction_kept', message: expect.stringContaining(remedy) },
+  ]);
   expect(plan.actions.flatMap(({ drift = [] }) => drift.map(({ path }) => path))).toEqual([`labels.${FROM}`]);
 
   const blind = await client.call('putService', { params, body: spec });
   expect(blind.warnings?.join()).toContain(remedy);
   expect(blind.item.spec.labels?.[FROM]).toBe('none');
 
-  const edited = await client.call('putService', { params, query: { version: blind.item.version }, body: spec });
+  const edited = await client.call('putService', {
+    params,
+    query: { version: blind.item.version },
+    body: spec,
+  });
   expect(edited.item.spec.labels?.[FROM]).toBeUndefined();
 });

@@ -36,7 +36,9 @@ async function problemsOf(services: object): Promise<string> {
   const { warnings, blockers } = await server.local().call('planStack', { params: { stack: 's' }, body });
   expect(warnings.filter(({ code }) => code === 'route_bypass')).toEqual([]);
   expect(blockers.filter(({ code }) => code !== 'route_bypass')).toEqual([]);
-  return [...blockers, ...warnings].flatMap(({ code, message }) => (code.startsWith('route_') ? [message] : [])).join('\n');
+  return [...blockers, ...warnings]
+    .flatMap(({ code, message }) => (code.startsWith('route_') ? [message] : []))
+    .join('\n');
 }
 
 const NONE = /^$/;
@@ -91,27 +93,47 @@ test.each([
 });
 
 test('a way around a restriction is accepted if it is marked as public', async () => {
-  const second = { 'skep.domain-b': 'b.test', 'skep.update.strategy': 'blue-green', 'skep.update.test-domain': 'b.test' };
-  expect(await problemsOf({ web: service({ ...restricted('a.test'), ...second }) })).toMatch('skep.domain-b.public=true');
+  const second = {
+    'skep.domain-b': 'b.test',
+    'skep.update.strategy': 'blue-green',
+    'skep.update.test-domain': 'b.test',
+  };
+  expect(await problemsOf({ web: service({ ...restricted('a.test'), ...second }) })).toMatch(
+    'skep.domain-b.public=true',
+  );
   const marks = { 'skep.domain-b.public': 'true', 'skep.public-ports': '80' };
   const api = service({ ...open('a.test/api'), 'skep.domain.public': 'true' });
-  expect(await problemsOf({ web: service({ ...restricted('a.test'), ...second, ...marks }, ['8080:80']), api })).toBe('');
+  expect(
+    await problemsOf({ web: service({ ...restricted('a.test'), ...second, ...marks }, ['8080:80']), api }),
+  ).toBe('');
 });
 
 test('a stored service with a bypass can scale, restart and roll back, but not be deployed', async () => {
   const client = server.local();
   const params = { service: 'old' };
   const ports = [{ protocol: 'tcp', targetPort: 80, publishedPort: 8090, publishMode: 'ingress' } as const];
-  const spec = { name: 'old', task: { container: { image: 'app' } }, mode: { type: 'replicated', replicas: 1 }, endpoint: { ports } } as const;
+  const spec = {
+    name: 'old',
+    task: { container: { image: 'app' } },
+    mode: { type: 'replicated', replicas: 1 },
+    endpoint: { ports },
+  } as const;
   const { item } = await client.call('createService', { body: spec });
-  cluster.commit((tx) => tx.patch('service', item.id, { hasSafeDefaults: undefined, spec: { ...spec, labels: restricted('old.test') } }));
+  cluster.commit((tx) =>
+    tx.patch('service', item.id, {
+      hasSafeDefaults: undefined,
+      spec: { ...spec, labels: restricted('old.test') },
+    }),
+  );
   expect(cluster.first.view((tx) => deferredDefaultsOf(tx, tx.get('service', item.id)!))).toContain('bypass');
 
   await client.call('patchService', { params, body: { mode: { replicas: 2 } } });
   await client.call('restartService', { params });
   const { item: restored } = await client.call('rollbackService', { params, body: { previous: true } });
   expect(restored.spec.endpoint?.ports).toEqual(ports);
-  await expect(client.call('patchService', { params, body: { labels: { a: 'b' } } })).rejects.toThrow('skep.public-ports=80');
+  await expect(client.call('patchService', { params, body: { labels: { a: 'b' } } })).rejects.toThrow(
+    'skep.public-ports=80',
+  );
   await client.call('patchService', { params, body: { labels: { 'skep.public-ports': '80' } } });
 });
 

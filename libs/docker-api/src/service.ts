@@ -10,7 +10,6 @@ import {
 import { z } from 'zod';
 
 import { withReadReplicas, withoutReadReplicas } from './autoscaled-replicas.ts';
-import { withReadMarker, withoutReadMarker } from './read-restrictions.ts';
 import { compact, orOmit } from './body.ts';
 import { withDefaultOrder } from './default-order.ts';
 import {
@@ -22,6 +21,7 @@ import {
 } from './endpoint.ts';
 import { pointer } from './go-json.ts';
 import { metaToDocker, type DockerMeta } from './meta.ts';
+import { withReadMarker, withoutReadMarker } from './read-restrictions.ts';
 import {
   DockerNetworkAttachmentConfig,
   DockerTaskSpec,
@@ -173,7 +173,9 @@ export function serviceToDocker(service: Service, status?: DockerServiceStatus):
   return compact<DockerService>({
     ID: service.id,
     ...metaToDocker(service),
-    Spec: serviceSpecToDocker(withClientDefaults(withReadMarker(withReadReplicas(withDefaultOrder(service))))),
+    Spec: serviceSpecToDocker(
+      withClientDefaults(withReadMarker(withReadReplicas(withDefaultOrder(service)))),
+    ),
     PreviousSpec: service.previousSpec && serviceSpecToDocker(withClientDefaults(service.previousSpec)),
     Endpoint: endpointToDocker(service.endpoint, service.spec.endpoint),
     UpdateStatus: updateStatusOf(service),

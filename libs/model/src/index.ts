@@ -193,6 +193,7 @@ export { addedHostRequirements, hostRequirementsOf } from './host-permissions.ts
 export {
   CredentialHelper,
   Login,
+  LoginProjects,
   RegistryCredentials,
   RegistryHost,
   RepositoryPrefix,

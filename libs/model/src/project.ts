@@ -55,6 +55,8 @@ export const Project = z.strictObject({
   /** Newest first. Absent until the first rotation. */
   sopsKeys: z.array(SopsKey).optional(),
   vault: VaultConnection.optional(),
+  /** The repositories to which a registry has confirmed the project's access, newest first. See `accessKeyOf`. */
+  imageAccess: z.array(z.string()).optional(),
   /** Counts the changes that the quota has admitted. Two concurrent ones conflict on it. */
   admissions: z.int().optional(),
   /** A removed project keeps its prefix. Otherwise its logs and backups would pass to the default project. */

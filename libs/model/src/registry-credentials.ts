@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
+import { ProjectName } from './slug-names.ts';
 
 /** Credentials for a registry, in one of Docker's three forms. Never logged, and never returned by an API. */
 export const RegistryCredentials = z.strictObject({
@@ -37,9 +38,12 @@ export const RepositoryPrefix = z
     'must be a repository prefix, such as "team" or "team/app"',
   );
 
+/** The projects that may use credentials in addition to the default project. `*` means all. */
+export const LoginProjects = z.array(z.union([ProjectName, z.literal('*')])).max(1000);
+
 /**
- * Stored registry credentials. They apply to all services that pull from the registry, or only to `serviceId` if they
- * were sent with a service. The object is replaced, never updated.
+ * Stored registry credentials. They apply to the services of the default project and of `projects`, or only to `serviceId`
+ * if they were sent with a service. The object is replaced, never updated.
  */
 export const Login = z.strictObject({
   ...objectMetaShape,
@@ -47,6 +51,7 @@ export const Login = z.strictObject({
   /** If absent, the credentials apply to all repositories of the registry. */
   repositories: RepositoryPrefix.optional(),
   serviceId: z.string().optional(),
+  projects: LoginProjects.optional(),
   /** Exactly one of `credentials` and `helper` is set. */
   credentials: RegistryCredentials.optional(),
   helper: CredentialHelper.optional(),

@@ -11,7 +11,12 @@ import { VolumeUser } from './volume.ts';
 const Payload = Secret.pick({ spec: true, data: true });
 
 /** The objects of a stack in a backup. Services refer to the other objects by name. */
-export const StackDefinition = Stack.pick({ source: true, variables: true, failureAction: true, isQuarantined: true }).extend({
+export const StackDefinition = Stack.pick({
+  source: true,
+  variables: true,
+  failureAction: true,
+  isQuarantined: true,
+}).extend({
   services: z.array(
     z.strictObject({
       spec: ServiceSpec,

@@ -24,7 +24,8 @@ export const healthEn = {
     'history.down': 'The history database of {node} is not working: {reason}',
     'service.inProgress': 'Starting or updating, {healthy} of {desired} running.',
     'service.jobInProgress': 'Job running, {healthy} of {desired} completed.',
-    'stack.quarantined': 'Stack {self} is a restored copy in quarantine. It has no outbound access, and its schedules and automatic deploys are suspended.',
+    'stack.quarantined':
+      'Stack {self} is a restored copy in quarantine. It has no outbound access, and its schedules and automatic deploys are suspended.',
     'stack.stopped': 'Stack {self} is stopped.',
     'backup.none': 'No backup has completed yet.',
     'backup.unscheduled': 'Backups are not scheduled.',

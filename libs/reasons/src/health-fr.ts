@@ -25,7 +25,8 @@ export const healthFr = {
     'history.down': 'La base d’historique de {node} ne fonctionne pas : {reason}',
     'service.inProgress': 'Démarrage ou mise à jour, {healthy} sur {desired} en cours d’exécution.',
     'service.jobInProgress': 'Job en cours, {healthy} sur {desired} terminées.',
-    'stack.quarantined': 'La stack {self} est une copie restaurée en quarantaine. Elle n’a aucun accès sortant, et ses planifications et déploiements automatiques sont suspendus.',
+    'stack.quarantined':
+      'La stack {self} est une copie restaurée en quarantaine. Elle n’a aucun accès sortant, et ses planifications et déploiements automatiques sont suspendus.',
     'stack.stopped': 'La stack {self} est arrêtée.',
     'backup.none': 'Aucune sauvegarde n’est encore terminée.',
     'backup.unscheduled': 'Les sauvegardes ne sont pas planifiées.',

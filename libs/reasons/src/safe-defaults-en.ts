@@ -10,7 +10,10 @@ export const safeDefaultsEn = {
     'safeDefault.internalNetworks':
       'The tasks will no longer connect to anything outside their internal networks.',
     'safeDefault.dns': 'The tasks will no longer resolve outside names, because allow-to is none.',
-    'safeDefault.bypass': 'No port or route will bypass the access restrictions, unless it is marked as public.',
+    'safeDefault.bypass':
+      'No port or route will bypass the access restrictions, unless it is marked as public.',
+    'safeDefault.imageAccess':
+      'The service will use only the images and registry credentials to which its project has access.',
   },
   problems: {
     'safeDefault.localData':
@@ -20,13 +23,19 @@ export const safeDefaultsEn = {
     'safeDefault.dns':
       'The DNS queries of {self} leave the cluster despite allow-to: none, until its next deploy.',
     'safeDefault.metadata': '{self} can reach the metadata service of a cloud until its next deploy.',
-    'safeDefault.bypass': 'A published port or a route bypasses an access restriction of {self} or of a service next to it, so its next deploy will be rejected.',
+    'safeDefault.bypass':
+      'A published port or a route bypasses an access restriction of {self} or of a service next to it, so its next deploy will be rejected.',
+    'safeDefault.imageAccess':
+      '{self} may depend on registry credentials that its project does not have. Its next deploy checks the access to its images.',
   },
   next: {
     'safeDefault.localData': NEXT,
     'safeDefault.internalNetworks': NEXT,
     'safeDefault.dns': NEXT,
     'safeDefault.metadata': NEXT,
-    'safeDefault.bypass': 'Remove the port or restrict the route. If it is meant to be open, set skep.public-ports or the route option public.',
+    'safeDefault.bypass':
+      'Remove the port or restrict the route. If it is meant to be open, set skep.public-ports or the route option public.',
+    'safeDefault.imageAccess':
+      'If an image is private, share credentials for its registry with the project. Then deploy the service again.',
   },
 } as const;

@@ -10,7 +10,10 @@ export const safeDefaultsFr = {
     'safeDefault.internalNetworks':
       'Les tâches ne pourront plus se connecter hors de leurs réseaux internes.',
     'safeDefault.dns': 'Les tâches ne résoudront plus les noms externes, car allow-to vaut none.',
-    'safeDefault.bypass': 'Aucun port ni aucune route ne contournera les restrictions d’accès sans être marqué comme public.',
+    'safeDefault.bypass':
+      'Aucun port ni aucune route ne contournera les restrictions d’accès sans être marqué comme public.',
+    'safeDefault.imageAccess':
+      'Le service n’utilisera que les images et les identifiants de registre auxquels son projet a accès.',
   },
   problems: {
     'safeDefault.localData':
@@ -21,13 +24,19 @@ export const safeDefaultsFr = {
       'Les requêtes DNS de {self} quittent le cluster malgré allow-to: none, jusqu’à son prochain déploiement.',
     'safeDefault.metadata':
       '{self} a accès au service de métadonnées du cloud jusqu’à son prochain déploiement.',
-    'safeDefault.bypass': 'Un port publié ou une route contourne une restriction d’accès de {self} ou d’un service voisin. Son prochain déploiement sera donc refusé.',
+    'safeDefault.bypass':
+      'Un port publié ou une route contourne une restriction d’accès de {self} ou d’un service voisin. Son prochain déploiement sera donc refusé.',
+    'safeDefault.imageAccess':
+      '{self} dépend peut-être d’identifiants de registre que son projet n’a pas. Son prochain déploiement vérifiera l’accès à ses images.',
   },
   next: {
     'safeDefault.localData': NEXT,
     'safeDefault.internalNetworks': NEXT,
     'safeDefault.dns': NEXT,
     'safeDefault.metadata': NEXT,
-    'safeDefault.bypass': 'Retirez le port ou restreignez la route. Si l’ouverture est voulue, définissez skep.public-ports ou l’option de route public.',
+    'safeDefault.bypass':
+      'Retirez le port ou restreignez la route. Si l’ouverture est voulue, définissez skep.public-ports ou l’option de route public.',
+    'safeDefault.imageAccess':
+      'Si une image est privée, partagez des identifiants de son registre avec le projet. Redéployez ensuite le service.',
   },
 } as const;

@@ -204,7 +204,9 @@ class PolicyPlanner {
         vxlan,
         'meta l4proto { icmp, ipv6-icmp } accept',
         ...(client.policy?.nodePorts ?? []).map((ports) => `${portMatch(direction, ports)} accept`),
-        client.policy?.isQuarantined === true ? deny(direction, 'allow-to') : `goto ${this.#portsChain(direction, client)}`,
+        client.policy?.isQuarantined === true
+          ? deny(direction, 'allow-to')
+          : `goto ${this.#portsChain(direction, client)}`,
       ]);
       const grants = client.policy?.allowTo?.flatMap(({ cidr, ports }) =>
         (cidr === undefined ? EVERY_ADDRESS : [cidr.replace(/^([\d.]+)\/32$/, '$1')]).map((peer) => ({

@@ -1,6 +1,6 @@
 import type { BodyOf, RegistryLoginView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
-import { registryName } from '@skep/model';
+import { DEFAULT_PROJECT, registryName } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { ago, note, print, printList, shortId, type ListOptions } from '../terminal/output.ts';
@@ -25,9 +25,15 @@ export function parseRegistryScope(text: string): RegistryScope {
 const titleOf = ({ registry, repositories }: Pick<RegistryLoginView, 'registry' | 'repositories'>): string =>
   repositories === undefined ? registry : `${registry}/${repositories}`;
 
+const sharingOf = (projects: readonly string[]): string =>
+  projects.includes('*')
+    ? 'all projects'
+    : `projects: ${[...new Set([DEFAULT_PROJECT, ...projects])].join(', ')}`;
+
 interface LoginOptions {
   readonly username?: string;
   readonly credentialHelper?: string;
+  readonly shareWith?: string;
 }
 
 export function registerRegistry(program: Command): void {
@@ -47,8 +53,8 @@ export function registerRegistry(program: Command): void {
         : undefined;
       const serviceOf = (id: string): string =>
         services?.items.find((service) => service.id === id)?.spec.name ?? shortId(id);
-      const scopeOf = ({ serviceId }: RegistryLoginView): string =>
-        serviceId === undefined ? 'all services' : serviceOf(serviceId);
+      const scopeOf = ({ serviceId, projects = [] }: RegistryLoginView): string =>
+        serviceId === undefined ? sharingOf(projects) : serviceOf(serviceId);
       printList<RegistryLoginView>(
         {
           items,
@@ -62,7 +68,10 @@ export function registerRegistry(program: Command): void {
           ],
           id: ({ id }) => id,
           // Template fields of 0.2.0.
-          fields: (item) => ({ For: scopeOf(item), Set: ago(item.createdAtMs, nowMs) }),
+          fields: (item) => ({
+            For: item.serviceId === undefined ? 'all services' : scopeOf(item),
+            Set: ago(item.createdAtMs, nowMs),
+          }),
         },
         options,
       );
@@ -73,7 +82,7 @@ function registerLogin(group: Command): void {
   group
     .command('login <registry>')
     .description(
-      'store cluster-wide credentials for a registry or a repository prefix (prompts for the password, or reads it from stdin)',
+      'store credentials for a registry or a repository prefix (prompts for the password, or reads it from stdin)',
     )
     .examples(
       'swarm registry login --username ada registry.example.com',
@@ -83,6 +92,10 @@ function registerLogin(group: Command): void {
     .option(
       '--credential-helper <name>',
       'get short-lived credentials by running docker-credential-NAME on the managers',
+    )
+    .option(
+      '--share-with <projects>',
+      'projects that may use them in addition to the default project, separated by commas, or "*"',
     )
     .handle<LoginOptions>(async ({ connection, options, args }) => {
       const scope = parseRegistryScope(args[0] ?? '');
@@ -97,7 +110,8 @@ function registerLogin(group: Command): void {
       if (credentials !== undefined) {
         await verifyCredentials(connection, scope.registry, credentials);
       }
-      const body = defined<BodyOf<'createRegistryLogin'>>({ ...scope, credentials, helper });
+      const projects = options.shareWith?.split(',').filter((name) => name !== '');
+      const body = defined<BodyOf<'createRegistryLogin'>>({ ...scope, credentials, helper, projects });
       await connection.client.call('createRegistryLogin', { body });
       print(titleOf(body));
     });

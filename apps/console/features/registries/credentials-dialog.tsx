@@ -17,7 +17,7 @@ interface CredentialsDialogProps {
   /** Initial registry address. */
   readonly scope: string;
   /** Existing credentials cannot move to another registry. */
-  readonly editing: Pick<RegistryLoginView, 'username' | 'helper'> | undefined;
+  readonly editing: Pick<RegistryLoginView, 'username' | 'helper' | 'projects'> | undefined;
   readonly onClose: () => void;
   readonly onSaved: () => void;
 }
@@ -31,10 +31,12 @@ export function CredentialsDialog({ scope, editing, onClose, onSaved }: Credenti
   const [user, setUser] = useState(username);
   const [password, setPassword] = useState('');
   const [program, setProgram] = useState(helper);
+  const [projects, setProjects] = useState(editing?.projects?.join(', ') ?? '');
   const action = async () => {
     await call('createRegistryLogin', {
       body: {
         ...parseScope(address),
+        projects: projects.match(/[^\s,]+/g) ?? [],
         ...(method === 'helper'
           ? { helper: program.trim().replace(/^docker-credential-/, '') }
           : { credentials: { username: user.trim(), password } }),
@@ -114,6 +116,15 @@ export function CredentialsDialog({ scope, editing, onClose, onSaved }: Credenti
           />
         </div>
       )}
+      <TextField
+        label={t('projects')}
+        hint={t('projectsHint')}
+        mono
+        example="staging, production"
+        path="projects"
+        value={projects}
+        onChange={setProjects}
+      />
     </ActionDialog>
   );
 }

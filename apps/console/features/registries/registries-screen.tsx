@@ -155,7 +155,10 @@ function Account({ login }: { readonly login: RegistryLoginView }) {
 function Users({ item: { login, service } }: { readonly item: CredentialsItem }) {
   const t = useTranslations('registries');
   if (login.serviceId === undefined) {
-    return t('allServices');
+    const { projects = [] } = login;
+    return projects.includes('*')
+      ? t('allServices')
+      : t('ofProjects', { projects: [...new Set(['default', ...projects])].join(', ') });
   }
   return service === undefined ? (
     <code>{login.serviceId.slice(0, 12)}</code>

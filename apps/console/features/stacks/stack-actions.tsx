@@ -130,7 +130,9 @@ export function StackActions({ summary, move }: StackActionsProps) {
           edit,
           rollback,
           services.length === 0 ? undefined : toggle,
-          stack?.isQuarantined === true ? entry(ShieldOff, t('unquarantine'), () => lifting.open()) : undefined,
+          stack?.isQuarantined === true
+            ? entry(ShieldOff, t('unquarantine'), () => lifting.open())
+            : undefined,
           entry(List, t('asList'), () => navigate(routes.services({ q: `stack:${name}` })), {
             blocked: undefined,
           }),

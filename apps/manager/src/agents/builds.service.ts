@@ -257,12 +257,15 @@ export class BuildsService {
     });
   }
 
-  /** Sends the cluster's most specific credentials for a repository. Yields a warning if a helper has none. */
+  /** Sends the project's most specific credentials for a repository. Yields a warning if a helper has none. */
   async *#sendCredentials(
     { node, job, caller }: { readonly node: NodeRef; readonly job: BuildJob; readonly caller: Caller },
     repository: string,
   ): AsyncGenerator<BuildEvent> {
-    const [login] = this.hosts.view((tx) => credentialsFor(tx, { serviceId: '', image: repository }));
+    const project = job.restrictions.imageScope?.project;
+    const [login] = this.hosts.view((tx) =>
+      credentialsFor(tx, { serviceId: '', project, image: repository }),
+    );
     let credentials: RegistryCredentials | undefined;
     if (login !== undefined) {
       const { id, registry, helper = '' } = login;

@@ -3,7 +3,12 @@ import { resolvesWithin } from '@skep/io/timers';
 import { closest, errorMessage, isSwarmError } from '@skep/kernel';
 import { imageRepositoryOf, pinnedDigestOf, taggedNameOf } from '@skep/model';
 
-import { accessDeniedMessage, isAccessDenied, type RegistryQueries } from './registry-queries.ts';
+import {
+  accessDeniedMessage,
+  isAccessDenied,
+  type Puller,
+  type RegistryQueries,
+} from './registry-queries.ts';
 
 /** How long a plan waits for a registry. The request continues, so a later plan finds the result. */
 const WAIT_MS = 3_000;
@@ -37,11 +42,11 @@ export class ImageChecks {
   }
 
   /** Returns undefined if the registry has the image. It never fails. */
-  async check(image: string, serviceId: string): Promise<ImageProblem | undefined> {
+  async check(image: string, puller: Puller): Promise<ImageProblem | undefined> {
     const { registry } = imageRepositoryOf(image);
     const isUnresponsive = this.isUnresponsive(image);
     const deadlineMs = performance.now() + (isUnresponsive ? UNRESPONSIVE_WAIT_MS : WAIT_MS);
-    const lookup = this.#lookUp(image, serviceId);
+    const lookup = this.#lookUp(image, puller);
     if (!(await resolvesWithin(lookup, deadlineMs - performance.now()))) {
       if (!isUnresponsive) {
         this.#unresponsive.set(registry, performance.now() + UNRESPONSIVE_MS);
@@ -55,7 +60,7 @@ export class ImageChecks {
     if (!isSwarmError(error, 'not_found')) {
       return unchecked(image, isAccessDenied(error) ? accessDeniedMessage(image) : errorMessage(error));
     }
-    const listing = this.#queries.tags(image, serviceId).then(
+    const listing = this.#queries.tags(image, puller).then(
       ({ tags }) => tags,
       () => [],
     );
@@ -68,8 +73,8 @@ export class ImageChecks {
   }
 
   /** Returns the error of the request, if any. */
-  async #lookUp(image: string, serviceId: string): Promise<unknown> {
-    const error = await this.#queries.digest(image, serviceId).then(
+  async #lookUp(image: string, puller: Puller): Promise<unknown> {
+    const error = await this.#queries.digest(image, puller).then(
       () => undefined,
       (cause: unknown) => cause,
     );

@@ -4,7 +4,14 @@ import { roleHolds, type FieldProblem } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { ImageProblems } from '@skep/controlplane/stacks';
 import type { Clock } from '@skep/kernel';
-import { imagesOf, qualifiedImage, taggedNameOf, type Service, type ServiceSpec } from '@skep/model';
+import {
+  imagesOf,
+  qualifiedImage,
+  taggedNameOf,
+  type RegistryCredentials,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
 import { withImage } from '@skep/orchestrator/control/service';
 import { hasProjects, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
@@ -69,14 +76,18 @@ export class ImagePins {
    * Await this before the change: a new leader must first learn which images the nodes have.
    * @throws SwarmError `permission_denied` for a registry that the caller may not use, before any node contacts it.
    */
-  async settle(given: readonly ServiceSpec[], caller: Caller): Promise<void> {
+  async settle(
+    given: readonly ServiceSpec[],
+    caller: Caller,
+    credentials?: RegistryCredentials,
+  ): Promise<void> {
     const specs = await this.qualify(given);
     await this.#checkAddedRegistries(specs, caller);
     await Promise.all([
       this.controlPlane.images.settle(specs.map(imageOf)).then(() => this.#compareBuilds(specs)),
       this.volumes.prepare(specs),
     ]);
-    await this.provenance.prepare(specs);
+    await this.provenance.prepare(specs, { credentials });
   }
 
   /**
@@ -103,7 +114,7 @@ export class ImagePins {
       this.volumes.prepare(specs),
     ]);
     await this.#compareBuilds(pulled);
-    await this.provenance.prepare(mayQuery ? specs : []);
+    await this.provenance.prepare(mayQuery ? specs : [], { pulled });
     return problems;
   }
 
@@ -152,10 +163,10 @@ export class ImagePins {
       return undefined;
     }
     const { tag } = build;
-    const serviceId = service?.id ?? '';
+    const puller = { serviceId: service?.id ?? '' };
     // The check limits the wait for an unreachable registry, and caches the digest.
-    const exists = (await this.#checks.check(tag, serviceId)) === undefined;
-    const digest = exists ? await this.registries.digest(tag, serviceId).catch(() => undefined) : undefined;
+    const exists = (await this.#checks.check(tag, puller)) === undefined;
+    const digest = exists ? await this.registries.digest(tag, puller).catch(() => undefined) : undefined;
     this.#hidden.delete(build.image);
     if (digest === undefined || build.image.endsWith(digest)) {
       return undefined;
@@ -215,12 +226,12 @@ export class ImagePins {
           service?.spec.task.container.image !== image &&
           this.controlPlane.images.sourceOf(tx, image) === 'unknown' &&
           queryNodeOf(tx, serviceId) !== undefined;
-        return isNeeded ? [{ name: spec.name, image, serviceId }] : [];
+        return isNeeded ? [{ name: spec.name, image, serviceId, project: projectOf(tx, spec.name) }] : [];
       }),
     );
     const problems = await Promise.all(
-      lookups.map(async ({ name, image, serviceId }) => {
-        const problem = await this.#checks.check(image, serviceId);
+      lookups.map(async ({ name, image, ...puller }) => {
+        const problem = await this.#checks.check(image, puller);
         return problem === undefined ? [] : [[name, problem] as const];
       }),
     );

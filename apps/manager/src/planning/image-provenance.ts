@@ -8,6 +8,7 @@ import {
   liveSpecs,
   pinnedDigestOf,
   taggedNameOf,
+  type RegistryCredentials,
   type ServiceSpec,
 } from '@skep/model';
 import {
@@ -20,9 +21,16 @@ import { projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import { UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { findSigningKey } from './cosign.ts';
-import { RegistryQueries, accessDeniedMessage, isAccessDenied } from './registry-queries.ts';
+import { ImageAccess } from './image-access.ts';
+import { RegistryQueries, accessDeniedMessage, isAccessDenied, type Puller } from './registry-queries.ts';
 
 const RESULTS_MAX = 10_000;
+
+interface PrepareOptions {
+  readonly pulled?: readonly ServiceSpec[];
+  /** They were sent with the request, for the image of the service. */
+  readonly credentials?: RegistryCredentials | undefined;
+}
 
 interface Verification extends ImageFacts {
   /** The reference with the digest that was verified. */
@@ -37,14 +45,24 @@ interface Verification extends ImageFacts {
 export class ImageProvenance {
   /** The latest result by project and image. It passes from {@link prepare} to the transaction that follows. */
   readonly #results = new Map<string, Verification>();
+  readonly #access: ImageAccess;
 
   constructor(
     @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(RegistryQueries) private readonly registries: RegistryQueries,
-  ) {}
+  ) {
+    this.#access = new ImageAccess(controlPlane, registries);
+  }
 
-  /** Verifies the signatures of the new images of these specs. It never fails: admission reports the result. */
-  async prepare(specs: readonly ServiceSpec[]): Promise<void> {
+  /**
+   * Checks the access to the new images of these specs, or only of those that are `pulled`, and verifies their signatures. It
+   * never fails: admission reports the result.
+   */
+  async prepare(
+    specs: readonly ServiceSpec[],
+    { pulled = specs, credentials }: PrepareOptions = {},
+  ): Promise<void> {
+    await this.#access.check(pulled, credentials);
     // One at a time, because a large stack would exceed the limit of pending registry requests.
     for (const { name, task } of specs) {
       for (const image of imagesOf(task.container)) {
@@ -93,7 +111,9 @@ export class ImageProvenance {
   }
 
   /** Passes what is known about the images of a spec to the admission of `tx`. */
-  attest(tx: WriteTx, { name, task }: ServiceSpec): void {
+  attest(tx: WriteTx, spec: ServiceSpec): void {
+    const { name, task } = spec;
+    this.#access.attest(tx, spec);
     const { registries, signingKeys } = quotaOfName(tx, name) ?? {};
     if (registries === undefined && signingKeys === undefined) {
       return;
@@ -122,10 +142,10 @@ export class ImageProvenance {
 
   async #verify(
     image: string,
-    { keys, serviceId }: { readonly keys: readonly string[]; readonly serviceId: string },
+    { keys, ...puller }: Puller & { readonly keys: readonly string[] },
   ): Promise<Verification> {
     try {
-      const found = await this.registries.signatures(image, serviceId);
+      const found = await this.registries.signatures(image, puller);
       const digest = pinnedDigestOf(image) ?? found.digest;
       const signedBy = findSigningKey({ ...found, digest }, keys);
       if (signedBy !== undefined) {

@@ -3,9 +3,9 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
 import { limitConcurrency, type Limiter } from '@skep/io/concurrency';
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import { imageRepositoryOf, supports } from '@skep/model';
+import { imageRepositoryOf, supports, type RegistryCredentials } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
-import type { ReadTx } from '@skep/store';
+import { completeState, type ReadTx } from '@skep/store';
 import type { HostResponse } from '@skep/wire';
 
 import { HostsService } from '../agents/hosts.service.ts';
@@ -19,8 +19,20 @@ const CACHE_MS = { success: 30_000, failure: 5_000 } as const;
 const CACHE_ENTRIES_MAX = 200;
 const CONCURRENCY_PER_REGISTRY = 4;
 const PENDING_MAX = 64;
+/** The limit of a request to a node. */
+const CREDENTIALS_MAX = 10;
 
 type Query = 'resolveImage' | 'imageTags' | 'imageSignatures';
+
+/** Whose credentials a request uses. */
+export interface Puller {
+  /** Empty if the service does not exist yet. */
+  readonly serviceId: string;
+  /** If absent, that of the service. */
+  readonly project?: string | undefined;
+  /** Credentials that are not stored yet. */
+  readonly credentials?: RegistryCredentials | undefined;
+}
 
 interface Entry {
   readonly response: Promise<unknown>;
@@ -52,24 +64,29 @@ export class RegistryQueries {
   ) {}
 
   /** @throws SwarmError from the registry, such as `not_found`, or `unavailable` if no node can query it. */
-  async digest(image: string, serviceId: string): Promise<string> {
-    return (await this.#cached('resolveImage', image, serviceId)).digest;
+  async digest(image: string, puller: Puller): Promise<string> {
+    return (await this.#cached('resolveImage', image, puller)).digest;
+  }
+
+  /** It is not cached, because the credentials may be new. @throws as `digest` does. */
+  async assertReadable(image: string, puller: Puller): Promise<void> {
+    await this.#enqueue('resolveImage', image, puller);
   }
 
   /** Lists the tags of an image's repository, newest versions first. @throws as `digest` does. */
-  tags(image: string, serviceId: string): Promise<HostResponse<'imageTags'>> {
+  tags(image: string, puller: Puller): Promise<HostResponse<'imageTags'>> {
     const { registry, repository } = imageRepositoryOf(image);
-    return this.#cached('imageTags', `${registry}/${repository}`, serviceId);
+    return this.#cached('imageTags', `${registry}/${repository}`, puller);
   }
 
   /** It is not cached, because a pipeline deploys an image directly after it has signed it. @throws as `digest` does. */
-  signatures(image: string, serviceId: string): Promise<HostResponse<'imageSignatures'>> {
-    return this.#enqueue('imageSignatures', image, serviceId) as Promise<HostResponse<'imageSignatures'>>;
+  signatures(image: string, puller: Puller): Promise<HostResponse<'imageSignatures'>> {
+    return this.#enqueue('imageSignatures', image, puller) as Promise<HostResponse<'imageSignatures'>>;
   }
 
-  #cached<Q extends Query>(ask: Q, image: string, serviceId: string): Promise<HostResponse<Q>> {
+  #cached<Q extends Query>(ask: Q, image: string, puller: Puller): Promise<HostResponse<Q>> {
     // Changed credentials have a new ID, so they take effect at once.
-    const logins = this.hosts.view((tx) => credentialsFor(tx, { serviceId, image }));
+    const logins = this.hosts.view((tx) => credentialsFor(completeState(tx), { ...puller, image }));
     const key = [ask, image, ...logins.map(({ id }) => id)].join(' ');
     const nowMs = performance.now();
     for (const [other, { expiresAtMs }] of this.#cache) {
@@ -77,7 +94,7 @@ export class RegistryQueries {
         this.#cache.delete(other);
       }
     }
-    const entry = this.#cache.get(key) ?? this.#store(key, this.#enqueue(ask, image, serviceId));
+    const entry = this.#cache.get(key) ?? this.#store(key, this.#enqueue(ask, image, puller));
     return entry.response as Promise<HostResponse<Q>>;
   }
 
@@ -91,7 +108,7 @@ export class RegistryQueries {
     return entry;
   }
 
-  async #enqueue(ask: Query, image: string, serviceId: string): Promise<unknown> {
+  async #enqueue(ask: Query, image: string, puller: Puller): Promise<unknown> {
     if (this.#pending >= PENDING_MAX) {
       throw new SwarmError('resource_exhausted', 'too many registry requests are in progress');
     }
@@ -105,7 +122,7 @@ export class RegistryQueries {
     this.#pending += 1;
     const deadlineMs = performance.now() + TIMEOUT_MS;
     try {
-      return await queue.limit(() => this.#send(ask, image, serviceId, deadlineMs));
+      return await queue.limit(() => this.#send(ask, image, puller, deadlineMs));
     } finally {
       this.#pending -= 1;
       queue.pending -= 1;
@@ -115,12 +132,16 @@ export class RegistryQueries {
     }
   }
 
-  async #send(ask: Query, image: string, serviceId: string, deadlineMs: number): Promise<unknown> {
-    const nodeId = this.hosts.view((tx) => queryNodeOf(tx, serviceId, ask));
+  async #send(ask: Query, image: string, puller: Puller, deadlineMs: number): Promise<unknown> {
+    const nodeId = this.hosts.view((tx) => queryNodeOf(tx, puller.serviceId, ask));
     if (nodeId === undefined) {
       throw new SwarmError('unavailable', 'no node is ready to query the registry');
     }
-    const logins = await this.controlPlane.logins.credentialsOf(serviceId, image);
+    const stored = await this.controlPlane.logins.credentialsOf(puller.serviceId, image, puller.project);
+    const logins =
+      puller.credentials === undefined
+        ? stored
+        : [puller.credentials, ...stored.slice(0, CREDENTIALS_MAX - 1)];
     const timeout = new SwarmError(
       'deadline_exceeded',
       `the registry ${imageRepositoryOf(image).registry} did not respond in time`,

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import {
   CredentialHelper,
   Login,
+  LoginProjects,
   RegistryCredentials,
   RegistryHost,
   RepositoryPrefix,
@@ -41,7 +42,8 @@ export const registryEndpoints = {
     method: 'POST',
     path: '/registry-logins',
     tag: 'registries',
-    summary: 'Set the credentials for a registry. They apply to all services and replace earlier credentials',
+    summary:
+      'Set the credentials for a registry. They apply to the default project and to `projects`, and replace earlier credentials',
     access: 'cluster.write',
     scope: 'cluster',
     status: 201,
@@ -52,6 +54,8 @@ export const registryEndpoints = {
       credentials: RegistryCredentials.optional(),
       /** Runs docker-credential-NAME on the managers instead of storing credentials. */
       helper: CredentialHelper.optional(),
+      /** The other projects that may use them, or `*`. By default, those of the credentials that they replace. */
+      projects: LoginProjects.optional(),
     }),
     response: changed(RegistryLoginView),
     example: {

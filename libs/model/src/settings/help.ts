@@ -86,7 +86,8 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.readiness.standby-exit-code': 'code de sortie du readiness check pour une tâche saine en standby',
   'skep.mesh.PORT': 'répartition d’un port publié : sur toutes les tâches, ou de préférence en local',
   'skep.expose': 'port par défaut des domaines',
-  'skep.public-ports': 'ports du conteneur publiables bien qu’ils contournent les restrictions d’accès d’un domaine',
+  'skep.public-ports':
+    'ports du conteneur publiables bien qu’ils contournent les restrictions d’accès d’un domaine',
   'skep.takeover': 'stacks ou services dont ce service peut reprendre les domaines',
   'skep.network.allow-from': 'seuls services autorisés à se connecter à celui-ci, avec des ports facultatifs',
   'skep.network.allow-to':

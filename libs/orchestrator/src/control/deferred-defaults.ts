@@ -1,9 +1,10 @@
 import type { Service } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { hasDeferredData } from '../volumes/found-data.ts';
-import { hasNoDestinations, hasOnlyInternalNetworks } from './network-egress.ts';
 import { bypassesOf } from '../routes/bypasses.ts';
+import { hasDeferredData } from '../volumes/found-data.ts';
+import { mayUseForeignImage } from './image-access.ts';
+import { hasNoDestinations, hasOnlyInternalNetworks } from './network-egress.ts';
 
 type Affects = (service: Service, tx: ReadTx) => boolean;
 
@@ -18,6 +19,7 @@ const DEFERRED_DEFAULTS = {
   dns: hasNoDestinations,
   localData: hasDeferredData,
   bypass: ({ spec }, tx) => bypassesOf(tx, spec).length > 0,
+  imageAccess: mayUseForeignImage,
 } as const satisfies Readonly<Record<string, Affects>>;
 
 export type DeferredDefault = keyof typeof DEFERRED_DEFAULTS;

@@ -15,7 +15,10 @@ export const quarantineMessage = (stack: string): string =>
   `stack ${stack} is in quarantine: it has no outbound access, and its schedules, Git sync, image watches and webhooks are suspended; when it can no longer affect production, run "swarm stack unquarantine ${stack}"`;
 
 /** @throws SwarmError `failed_precondition` if the service is in quarantine. */
-export function assertNotQuarantined({ spec, isQuarantined }: Pick<Service, 'spec' | 'isQuarantined'>, action: string): void {
+export function assertNotQuarantined(
+  { spec, isQuarantined }: Pick<Service, 'spec' | 'isQuarantined'>,
+  action: string,
+): void {
   if (isQuarantined === true) {
     throw new SwarmError('failed_precondition', `cannot ${action}: ${quarantineMessage(stackOf(spec))}`);
   }

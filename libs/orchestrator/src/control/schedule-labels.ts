@@ -81,7 +81,9 @@ export function scheduleField(tx: WriteTx, spec: ServiceSpec, before?: Service):
   if (spec.labels?.[SCHEDULE_LABELS.cron] === undefined || isSameSchedule(spec.labels, before?.spec.labels)) {
     return schedule === undefined ? {} : { schedule };
   }
-  const suspension = isInQuarantinedStack(tx, spec) ? { suspended: { by: QUARANTINE_ACTOR, sinceMs: tx.nowMs } } : {};
+  const suspension = isInQuarantinedStack(tx, spec)
+    ? { suspended: { by: QUARANTINE_ACTOR, sinceMs: tx.nowMs } }
+    : {};
   const [was, is] = [scheduleSettingsOf(before?.spec.labels), scheduleSettingsOf(spec.labels)];
   return schedule !== undefined && was.cron === is.cron && was.timeZone === is.timeZone
     ? { schedule }

@@ -20,6 +20,7 @@ import { newRun, runAfterChange, keepMigratedImage, specForRetry } from '../pre-
 import { withDefaultLimits } from '../quota/default-limits.ts';
 import { admissionNotes } from '../quota/notes.ts';
 import { reservedSpecOf } from '../quota/usage.ts';
+import { declareRestrictions, keepRestrictions, restrictedRollback } from '../routes/restrictions.ts';
 import { wakeFields } from '../sleep/sleep-groups.ts';
 import { withStage, withSwitchBack } from '../staged/start-stage.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
@@ -36,7 +37,6 @@ import { pruneServiceCredentials } from './credentials.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
 import { isInQuarantinedStack } from './quarantined-service.ts';
 import { resolveService } from './resolve.ts';
-import { declareRestrictions, keepRestrictions, restrictedRollback } from '../routes/restrictions.ts';
 import { scheduleField } from './schedule-labels.ts';
 import { assertAccessLists, assertDomainsFree, assertNoBypass } from './service-routes.ts';
 import { resolveServiceSpec } from './service-spec.ts';
@@ -121,7 +121,10 @@ export interface UpdateServiceInput {
 export function updateService(tx: WriteTx, given: UpdateServiceInput): Service {
   const stored = resolveService(tx, given.service);
   const { spec: restricted, declaredRestrictions } = restrictionsAfter(stored, given);
-  const [service, input] = [{ ...stored, declaredRestrictions }, { ...given, spec: restricted }];
+  const [service, input] = [
+    { ...stored, declaredRestrictions },
+    { ...given, spec: restricted },
+  ];
   assertVersion(service, input.version);
   if (service.spec.mode.type !== input.spec.mode.type) {
     throw new SwarmError('unimplemented', 'service mode change is not allowed');
@@ -175,7 +178,10 @@ function defaultsField(
   return isDeploy === true && !isScale() ? { hasSafeDefaults: true } : {};
 }
 
-function restrictionsAfter(service: Service, input: UpdateServiceInput): Pick<Service, 'spec' | 'declaredRestrictions'> {
+function restrictionsAfter(
+  service: Service,
+  input: UpdateServiceInput,
+): Pick<Service, 'spec' | 'declaredRestrictions'> {
   const { spec } = input;
   const { declaredRestrictions } = service;
   if (input.isRollback === true && input.isStackDeploy !== true) {

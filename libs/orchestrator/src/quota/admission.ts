@@ -199,8 +199,19 @@ function addedViolations(tx: WriteTx, { project, quota, specs }: ProjectChange):
 const changesToAdmit = (tx: WriteTx): ProjectChange[] =>
   tx.count('project') === 0 || admissionNotes(tx).isExempt === true ? [] : projectChanges(tx);
 
-const violationsOf = (tx: WriteTx, changes: readonly ProjectChange[]): QuotaViolation[] =>
-  changes.flatMap((change) => [...addedViolations(tx, change), ...usageViolations(tx, change)]);
+/** A service that has not been deployed with the safe defaults keeps its images. */
+function imageAccessViolations(tx: WriteTx): QuotaViolation[] {
+  const { deniedImages, isExempt } = admissionNotes(tx);
+  return [...(isExempt === true ? [] : deniedImages)].flatMap(([name, violations]) => {
+    const service = tx.byName('service', name);
+    return service === undefined || service.hasSafeDefaults === true ? violations : [];
+  });
+}
+
+const violationsOf = (tx: WriteTx, changes: readonly ProjectChange[]): QuotaViolation[] => [
+  ...imageAccessViolations(tx),
+  ...changes.flatMap((change) => [...addedViolations(tx, change), ...usageViolations(tx, change)]),
+];
 
 /** Returns the violations that the changes of a transaction add or increase. */
 export const reviewAdmission = (tx: WriteTx): QuotaViolation[] => violationsOf(tx, changesToAdmit(tx));

@@ -1,4 +1,4 @@
-import type { QuotaUsage } from '@skep/model';
+import type { QuotaUsage, QuotaViolation } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import type { ImageFacts } from './spec-rules.ts';
@@ -21,12 +21,17 @@ export interface AdmissionNotes {
   starting?: ReadonlySet<string>;
   allowance?: BatchAllowance | undefined;
   readonly images: Map<string, ImageFacts>;
+  /** The images that the project of a service may not read, by the name of the service. */
+  readonly deniedImages: Map<string, QuotaViolation[]>;
 }
 
 const KEY = Symbol('admission');
 
 export function admissionNotes({ scratch }: WriteTx): AdmissionNotes {
-  const notes = (scratch.get(KEY) as AdmissionNotes | undefined) ?? { images: new Map() };
+  const notes = (scratch.get(KEY) as AdmissionNotes | undefined) ?? {
+    images: new Map(),
+    deniedImages: new Map(),
+  };
   scratch.set(KEY, notes);
   return notes;
 }

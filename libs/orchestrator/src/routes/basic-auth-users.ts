@@ -8,7 +8,10 @@ const PASSWORD_HASH = /^(\$(apr1|2[abxy]|[156y])\$.{20,}|\{SHA\}.{28})$/;
  * Returns the reference to a route's `basic-auth` secret. The secret must be one of the service's own, so that it is versioned
  * with the service and cannot be removed while it is in use.
  */
-export function basicAuthReferenceOf({ task }: ServiceSpec, { basicAuth: name }: Route): SecretReference | undefined {
+export function basicAuthReferenceOf(
+  { task }: ServiceSpec,
+  { basicAuth: name }: Route,
+): SecretReference | undefined {
   if (name === undefined) {
     return undefined;
   }

@@ -45,7 +45,8 @@ const openRoutesOf = (spec: ServiceSpec): Route[] =>
   routesOf(spec).filter((route) => !isRestricted(route) && route.isPublic !== true);
 const isWithin = (path: string, prefix: string): boolean => `${path}/`.startsWith(`${prefix}/`);
 const listDomains = (domains: readonly Domain[]): string =>
-  domains.slice(0, DOMAINS_SHOWN).map(formatDomain).join(', ') + (domains.length > DOMAINS_SHOWN ? ' and others' : '');
+  domains.slice(0, DOMAINS_SHOWN).map(formatDomain).join(', ') +
+  (domains.length > DOMAINS_SHOWN ? ' and others' : '');
 const describeRestrictions = (route: Route): string =>
   `${accessOptionsOf(route).join(' and ')} on ${listDomains(route.domains)}`;
 const routeRemedy = ({ name }: Route): string =>
@@ -60,7 +61,11 @@ export function ownBypassesOf(spec: ServiceSpec, usesExposedPorts = true): Bypas
 }
 
 /** Adds the bypasses between a service and the others of its project, except those that are `leaving`. */
-export function bypassesOf(tx: ReadTx, spec: ServiceSpec, leaving: ReadonlySet<string> = new Set()): Bypass[] {
+export function bypassesOf(
+  tx: ReadTx,
+  spec: ServiceSpec,
+  leaving: ReadonlySet<string> = new Set(),
+): Bypass[] {
   return [
     ...ownBypassesOf(spec, tx.cluster()?.portReadiness === true),
     ...neighboursOf(tx, spec)
@@ -85,7 +90,10 @@ function possiblePorts(spec: ServiceSpec, route: Route): number[] {
 function openPorts(spec: ServiceSpec, route: Route, ports: readonly number[]): Bypass[] {
   const marked = settingValue(spec.labels, PUBLIC_PORTS_LABEL) ?? [];
   return (spec.endpoint?.ports ?? [])
-    .filter(({ protocol, targetPort }) => protocol === 'tcp' && ports.includes(targetPort) && !marked.includes(targetPort))
+    .filter(
+      ({ protocol, targetPort }) =>
+        protocol === 'tcp' && ports.includes(targetPort) && !marked.includes(targetPort),
+    )
     .filter(({ hostIp = '' }) => !hostIp.startsWith('127.') && hostIp !== '::1')
     .map((via) => {
       const { publishedPort = 0, targetPort } = via;
@@ -96,11 +104,7 @@ function openPorts(spec: ServiceSpec, route: Route, ports: readonly number[]): B
 }
 
 /** Finds open routes to all that `route` protects. An open path below it, such as a webhook's, is a deliberate exception. */
-function openRoutes(
-  spec: ServiceSpec,
-  route: Route,
-  portsOf: (route: Route) => number[],
-): Bypass[] {
+function openRoutes(spec: ServiceSpec, route: Route, portsOf: (route: Route) => number[]): Bypass[] {
   const taskPaths = [...new Set(route.domains.map(({ path }) => (route.stripPrefix ? '' : path)))];
   const byHost = Map.groupBy(
     routesOf(spec).flatMap(({ domains }) => domains),
@@ -119,9 +123,7 @@ function openRoutes(
         taskPaths.some((path) => serves(domain, stripPrefix ? domain.path + path : path)),
       );
       const message = `requests to ${listDomains(open)} reach the same port and bypass ${describeRestrictions(route)}; ${routeRemedy(via)}`;
-      return open.length === 0
-        ? []
-        : [{ route, via, path: `labels.${routeLabelOf(name)}`, message }];
+      return open.length === 0 ? [] : [{ route, via, path: `labels.${routeLabelOf(name)}`, message }];
     });
 }
 

@@ -135,12 +135,15 @@ test.each([
   ['skep.domain.rate-limit', '5/s', '5/m', '5/s', '5/m'],
   ['skep.domain.rate-limit', '5/m', '5/s', '5/m', '5/m'],
   ['skep.domain.maintenance', 'false', 'true', 'false', 'true'],
-])('%s: the file has %s, a user sets %s, and a deploy of %s gives %s', (label, first, manual, next, result) => {
-  const stack = deployed({ ...ROUTE, [label]: first });
-  stack.edit({ [label]: manual });
-  stack.deploy({ ...ROUTE, [label]: next });
-  expect(stack.labels()[label]).toBe(result);
-});
+])(
+  '%s: the file has %s, a user sets %s, and a deploy of %s gives %s',
+  (label, first, manual, next, result) => {
+    const stack = deployed({ ...ROUTE, [label]: first });
+    stack.edit({ [label]: manual });
+    stack.deploy({ ...ROUTE, [label]: next });
+    expect(stack.labels()[label]).toBe(result);
+  },
+);
 
 test('a value of the file follows a rollback and the retry of its release', () => {
   const stack = deployed({ [FROM]: 'api' });
@@ -163,7 +166,11 @@ test.each<[Labels, string[]]>([
   const before = stack.service().spec;
   expect(removedRestrictions(before, { labels: routes })).toHaveLength(Math.min(expected.length, 1));
   stack.deploy(routes);
-  expect(Object.keys(stack.labels()).filter((label) => label.endsWith('.allow')).sort()).toEqual(expected.sort());
+  expect(
+    Object.keys(stack.labels())
+      .filter((label) => label.endsWith('.allow'))
+      .sort(),
+  ).toEqual(expected.sort());
 });
 
 test('a restriction follows its domain to a renamed service', () => {
@@ -176,7 +183,10 @@ test('a restriction follows its domain to a renamed service', () => {
 test('a rollback opens no earlier port or route around a restriction', () => {
   const stack = new Stack();
   const ports = [{ protocol: 'tcp', targetPort: 3000, publishedPort: 8080, publishMode: 'host' } as const];
-  stack.deploy({}, { services: [{ ...stack.spec({ ...ROUTE, 'skep.domain-b': 'b.test' }), endpoint: { ports } }] });
+  stack.deploy(
+    {},
+    { services: [{ ...stack.spec({ ...ROUTE, 'skep.domain-b': 'b.test' }), endpoint: { ports } }] },
+  );
   stack.deploy({ ...ROUTE, 'skep.domain.allow': '10.0.0.0/8' });
   stack.rollBack();
   expect(stack.service().spec.endpoint?.ports).toEqual([]);
@@ -188,7 +198,9 @@ describe('basic-auth', () => {
     const stack = deployed(first);
     const payload = { spec: { name: 'staff' }, data: new TextEncoder().encode('ann:secret') };
     const { id } = stack.run((tx) => createPayload(tx, 'secret', payload, stack));
-    const secrets = [{ secretId: id, secretName: 'staff', file: { name: 'staff', uid: '0', gid: '0', mode: 0o400 } }];
+    const secrets = [
+      { secretId: id, secretName: 'staff', file: { name: 'staff', uid: '0', gid: '0', mode: 0o400 } },
+    ];
     stack.edit({ 'skep.domain.basic-auth': 'staff', 'skep.domain.protocol': 'http' }, (spec) => ({
       ...spec,
       task: { container: { ...spec.task.container, secrets } },
@@ -209,6 +221,9 @@ describe('basic-auth', () => {
     const stack = protectedStack(passthrough);
     expect(() => stack.deploy(passthrough)).toThrow('--label-rm skep.domain.basic-auth web');
     stack.rollBack();
-    expect(stack.labels()).toMatchObject({ 'skep.domain.basic-auth': 'staff', 'skep.domain.protocol': 'http' });
+    expect(stack.labels()).toMatchObject({
+      'skep.domain.basic-auth': 'staff',
+      'skep.domain.protocol': 'http',
+    });
   });
 });

@@ -1,6 +1,16 @@
 // Keeps the restrictions of a service through the changes that do not remove them explicitly.
 import { SwarmError, defined, sha256Hex } from '@skep/kernel';
-import { formatDomain, hasImplicitPort, isRouteLabel, routeLabelOf, parseRoutes, routesOf, type Labels, type Service, type ServiceSpec } from '@skep/model';
+import {
+  formatDomain,
+  hasImplicitPort,
+  isRouteLabel,
+  routeLabelOf,
+  parseRoutes,
+  routesOf,
+  type Labels,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
 import {
   isAtLeastAsStrict,
   isRestriction,
@@ -78,7 +88,9 @@ function withPasswords(spec: ServiceSpec, from: ServiceSpec): ServiceSpec {
     .flatMap((route) => basicAuthReferenceOf(from, route) ?? []);
   const { container } = spec.task;
   const secrets = [...(container.secrets ?? []), ...new Set(missing)];
-  return missing.length === 0 ? spec : { ...spec, task: { ...spec.task, container: { ...container, secrets } } };
+  return missing.length === 0
+    ? spec
+    : { ...spec, task: { ...spec.task, container: { ...container, secrets } } };
 }
 
 /**
@@ -92,7 +104,9 @@ function withoutNewBypasses(spec: ServiceSpec, current: ServiceSpec): ServiceSpe
   const domains = new Set(domainsOf(current));
   const targets = new Set(current.endpoint?.ports?.map(({ targetPort }) => targetPort));
   const added = ownBypassesOf(spec).filter(({ via }) =>
-    'targetPort' in via ? !targets.has(via.targetPort) : !via.domains.some((each) => domains.has(formatDomain(each))),
+    'targetPort' in via
+      ? !targets.has(via.targetPort)
+      : !via.domains.some((each) => domains.has(formatDomain(each))),
   );
   const extended = added.flatMap(({ route, via }) =>
     ('targetPort' in via ? [] : accessOptionsOf(route)).map((option) => {
@@ -109,7 +123,11 @@ function withoutNewBypasses(spec: ServiceSpec, current: ServiceSpec): ServiceSpe
   const routePorts = routesOf(spec)
     .filter((route) => !hasImplicitPort(spec, route))
     .map(({ name, port }) => [routeLabelOf(name, 'port'), String(port)] as const);
-  return { ...closed, labels: { ...closed.labels, ...Object.fromEntries(routePorts) }, endpoint: { ...spec.endpoint, ports } };
+  return {
+    ...closed,
+    labels: { ...closed.labels, ...Object.fromEntries(routePorts) },
+    endpoint: { ...spec.endpoint, ports },
+  };
 }
 
 const routeLabelsOf = ({ labels = {} }: ServiceSpec, isRoute: boolean): Labels =>
@@ -148,7 +166,8 @@ export function keepRestrictions(
 const removalAdvice = (service: string, label: string): string =>
   `to remove it, run "swarm service update --label-rm ${label} ${service}"`;
 
-const domainsOf = (spec: ServiceSpec): string[] => routesOf(spec).flatMap(({ domains }) => domains.map(formatDomain));
+const domainsOf = (spec: ServiceSpec): string[] =>
+  routesOf(spec).flatMap(({ domains }) => domains.map(formatDomain));
 
 export function servicesByRestrictedDomain(services: Iterable<Service>): Map<string, Service> {
   const restricted = [...services].filter(({ spec }) => restrictionsOf(spec.labels).length > 0);
@@ -165,7 +184,9 @@ export function inheritRestrictions(
   for (const { name, domains } of owners.size === 0 ? [] : routesOf(spec)) {
     for (const owner of new Set(domains.flatMap((domain) => owners.get(formatDomain(domain)) ?? []))) {
       const names = new Set(domains.map(formatDomain));
-      const sources = routesOf(owner.spec).filter((route) => route.domains.some((each) => names.has(formatDomain(each))));
+      const sources = routesOf(owner.spec).filter((route) =>
+        route.domains.some((each) => names.has(formatDomain(each))),
+      );
       const isInherited = ({ label, successor }: MappedRestriction): boolean =>
         successor.startsWith(`${routeLabelOf(name)}.`) &&
         sources.some((route) => label.startsWith(`${routeLabelOf(route.name)}.`));
@@ -201,8 +222,5 @@ export function restrictedRollback(service: Restricted, target: ServiceSpec): Re
 export function keptRestrictionWarnings(written: ServiceSpec, stored: ServiceSpec): string[] {
   return restrictionsOf(stored.labels)
     .filter(([label, text]) => written.labels?.[label] !== text)
-    .map(
-      ([label]) =>
-        `${stored.name} keeps its restriction ${label}; ${removalAdvice(stored.name, label)}`,
-    );
+    .map(([label]) => `${stored.name} keeps its restriction ${label}; ${removalAdvice(stored.name, label)}`);
 }

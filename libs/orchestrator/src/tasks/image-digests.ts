@@ -133,9 +133,7 @@ function storeEntry(tx: WriteTx, service: Service, entry: RevisionDigest): void 
 function withEntry(service: Service, entry: RevisionDigest): RevisionDigest[] {
   const retained = new Set(retainedSpecs(service).map(({ task }) => specHashOf(task)));
   const others = (service.imageDigests ?? []).filter(({ specHash }) => specHash !== entry.specHash);
-  return [entry, ...others].filter(
-    ({ specHash }, index) => index < RECENT_MAX || retained.has(specHash),
-  );
+  return [entry, ...others].filter(({ specHash }, index) => index < RECENT_MAX || retained.has(specHash));
 }
 
 /**

@@ -1,3 +1,4 @@
+import { writeFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 
 import { unwrap } from '@skep/kernel';
@@ -93,5 +94,23 @@ test('the build of a project uses its own images, and none of another project', 
       await expect(build(text, { imageScope })).rejects.toThrow(`is outside project ${imageScope.project}`);
     }
     await expect(build(byDigest, { imageScope })).rejects.toThrow('failed to resolve source metadata');
+  }
+});
+
+test('the build of a project needs the registry to grant access to an image that the node has', async () => {
+  const credentials = { username: 'bee', password: 'hush-hush' };
+  const htpasswdFile = `${fixture.root}/htpasswd`;
+  await writeFile(htpasswdFile, 'bee:$2b$05$abcdefghijklmnopqrstuu4uoW5CdSDmY8cLkib7pLDRBlvRVo8Pe\n');
+  const guarded = await startRegistry({ directory: `${fixture.root}/guarded`, htpasswdFile });
+  try {
+    const tag = `${guarded.domain}/private:1`;
+    await build('FROM scratch\nCOPY file /\nLABEL base=private', { tags: [tag] });
+    await fixture.engine.images.push(tag, { credentials });
+    const imageScope = { project: 'staging' };
+    await expect(build(`FROM ${tag}`, { imageScope })).rejects.toThrow('--share-with staging');
+    const request = { imageScope, credentials: () => Promise.resolve(credentials) };
+    expect(await build(`FROM ${tag}`, request)).toMatchObject({ base: 'private' });
+  } finally {
+    await guarded.stop();
   }
 });

@@ -17,7 +17,7 @@ import {
 import { isOnlyOnNodes } from '../../image/shared-image.ts';
 import type { Build } from '../session/build.ts';
 import { layersOf } from '../session/snapshot.ts';
-import { findLocalImage, findProjectImage } from './project-images.ts';
+import { assertProjectMayRead, findLocalImage, findProjectImage } from './project-images.ts';
 
 /** Finds an image for a platform in the store, or pulls it. The image is pinned until the build ends. */
 export async function resolveBaseImage(
@@ -33,11 +33,13 @@ export async function resolveBaseImage(
   const required = request.onOutput === undefined ? expected : platform;
   const foreign = local === undefined || isFor(required, local) ? undefined : local;
   const isUsable = local !== undefined && (isId || (!mustPull(build, name, local) && foreign === undefined));
-  const image =
-    (await findProjectImage(build, name)) ??
-    (isUsable ? local : await pull(build, name, { platform: expected, foreign }));
+  const own = await findProjectImage(build, name);
+  const image = own ?? (isUsable ? local : await pull(build, name, { platform: expected, foreign }));
   workspace.pin(image.id);
   workspace.pinLayers(layersOf(image));
+  if (own === undefined) {
+    await assertProjectMayRead(build, name, image);
+  }
   // The build checks report this as InvalidBaseImagePlatform.
   if (request.onWarnings === undefined && !isFor(expected, image)) {
     await progress.warn(

@@ -1,7 +1,8 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, unwrap } from '@skep/kernel';
 import { hasRegistryHost, isForeignImage, qualifiedImage } from '@skep/model';
 import { formatReference, parseReference, repositoryName, type StoredImage } from '@skep/oci';
 
+import { isOnlyOnNodes } from '../../image/shared-image.ts';
 import type { Build } from '../session/build.ts';
 
 /**
@@ -59,5 +60,40 @@ export async function findProjectImage(build: Build, name: string): Promise<Stor
       throw error;
     }
     return undefined;
+  }
+}
+
+/**
+ * Has the registry confirm that the build's project may read an image, which a node may have pulled for another project.
+ * Docker Hub's official images are all public.
+ * @throws SwarmError `permission_denied`.
+ */
+export async function assertProjectMayRead(
+  { context, images, request, signal }: Build,
+  name: string,
+  { id }: StoredImage,
+): Promise<void> {
+  if (request.imageScope === undefined) {
+    return;
+  }
+  const reference = unwrap(parseReference(name));
+  const repository = repositoryName(reference);
+  if (
+    repository.startsWith('docker.io/library/') ||
+    isOnlyOnNodes(reference, context.images.registryNamesOf(id))
+  ) {
+    return;
+  }
+  const credentials = await request.credentials?.(reference.domain, repository);
+  try {
+    await images.registryDigest(formatReference(reference), defined({ credentials, signal }));
+  } catch (cause: unknown) {
+    signal.throwIfAborted();
+    const { project } = request.imageScope;
+    throw new SwarmError(
+      'permission_denied',
+      `the registry has not confirmed that project ${project} may use ${name}: ${errorMessage(cause)}; if the image is private, ask an administrator to run "swarm registry login --share-with ${project} ${reference.domain}"`,
+      { cause },
+    );
   }
 }

@@ -26,11 +26,13 @@ export class ImageTagsController {
   ): Promise<ResponseOf<'listImageTags'>> {
     const service = ref === undefined ? undefined : this.hosts.view((tx) => resolveService(tx, ref));
     await this.pins.checkRegistries(unusedRegistries([repository], service?.spec), caller, 'repository');
-    return this.registries.tags(repository, service?.id ?? '').catch((error: unknown) => {
-      // A client would take the registry's 401 or 403 for a problem with its own session.
-      throw isAccessDenied(error)
-        ? new SwarmError('failed_precondition', accessDeniedMessage(repository), { cause: error })
-        : error;
-    });
+    return this.registries
+      .tags(repository, { serviceId: service?.id ?? '', project: caller.principal.project })
+      .catch((error: unknown) => {
+        // A client would take the registry's 401 or 403 for a problem with its own session.
+        throw isAccessDenied(error)
+          ? new SwarmError('failed_precondition', accessDeniedMessage(repository), { cause: error })
+          : error;
+      });
   }
 }

@@ -14,11 +14,13 @@ import {
 } from '@skep/orchestrator/control/projects';
 import { projectOf, type ReadTx } from '@skep/store';
 
+import { unshareCredentials } from '@skep/orchestrator/control/credentials';
 import { grantsOf } from '../../access/authorization.ts';
 import { roleIn } from '../../access/grants.ts';
 import type { Principal } from '../../access/principal.ts';
 import { projectsOf } from '../../access/request-scope.ts';
 import { Writer } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
@@ -58,6 +60,7 @@ export class ProjectsController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
+    @Inject(Ids) private readonly ids: Ids,
   ) {}
 
   @Handles('listProjects')
@@ -116,6 +119,7 @@ export class ProjectsController {
         { action: 'project.remove', target: projectTarget(project) },
         (tx) => {
           assertRemovable(tx, project);
+          unshareCredentials(tx, project, this.ids);
           const tokens = tx.list('apiToken').filter(({ limit }) => limit?.project === project);
           tokens
             .slice(0, TOKENS_PER_ENTRY)

@@ -68,7 +68,7 @@ export class TagResolver implements RedeployImages {
 
   async registryTags({ id }: Service, tag: string): Promise<readonly string[]> {
     try {
-      return (await this.registries.tags(tag, id)).tags;
+      return (await this.registries.tags(tag, { serviceId: id })).tags;
     } catch (error) {
       throw isSwarmError(error) ? registryError(`the versions of ${tag}`, error) : error;
     }

@@ -126,7 +126,7 @@ export class ServicesService {
   }
 
   async create(spec: ServiceSpec, caller: Caller, registryLogin?: RegistryCredentials): Promise<Changed> {
-    await this.pins.settle([spec], caller);
+    await this.pins.settle([spec], caller, registryLogin);
     return this.#change({ action: 'service.create', change: 'created' }, caller, (tx) => {
       const after = createService(tx, this.pins.pinned(tx, spec), this.ids);
       this.#setCredentials(tx, after, registryLogin);
@@ -152,6 +152,7 @@ export class ServicesService {
     await this.pins.settle(
       [this.controlPlane.view((tx) => change.toSpec(resolveService(tx, change.ref).spec))],
       caller,
+      change.registryLogin,
     );
     const command = defined<Command>({ ...(change.isRollback === true ? ROLLBACK : UPDATE), detail });
     return this.#change(command, caller, (tx) => {

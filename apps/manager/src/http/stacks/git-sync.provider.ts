@@ -69,7 +69,7 @@ export const gitOpsPortsProvider: FactoryProvider<GitOpsPorts<Caller>> = {
       runBuild: (request, caller) => builds.run(request, caller),
       hasImage: async (image, serviceId) =>
         controlPlane.view((tx) => controlPlane.images.sourceOf(tx, image)) === 'nodes' ||
-        registries.digest(image, serviceId).then(
+        registries.digest(image, { serviceId }).then(
           () => true,
           () => false,
         ),

@@ -88,8 +88,8 @@ export class CredentialService {
    * Returns all credentials for an image of a service, in the order to try them, for a request to its registry.
    * @throws a credential helper's error if there are no other credentials.
    */
-  async credentialsOf(serviceId: string, image: string): Promise<RegistryCredentials[]> {
-    const logins = this.#ports.view((tx) => credentialsFor(tx, { serviceId, image }));
+  async credentialsOf(serviceId: string, image: string, project?: string): Promise<RegistryCredentials[]> {
+    const logins = this.#ports.view((tx) => credentialsFor(tx, { serviceId, image, project }));
     const found: RegistryCredentials[] = [];
     const failures: unknown[] = [];
     for (const login of logins.slice(0, CREDENTIALS_MAX)) {

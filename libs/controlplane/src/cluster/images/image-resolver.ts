@@ -16,7 +16,7 @@ import { readyCopies, type ImageIndex } from './image-index.ts';
 import { fullTag, parseImageName, type ImageName } from './image-name.ts';
 import { newerBuild } from './newer-build.ts';
 import { manifestToPin, withDigest } from './pin-image.ts';
-import { withProjectImages } from './project-images.ts';
+import { imagesByContent, withProjectImages } from './project-images.ts';
 import { resolveTag } from './tag-resolution.ts';
 
 /** How long to wait for image reports after a failover. It is short, because a node may be down. */
@@ -88,6 +88,16 @@ export class ImageResolver {
       return 'unknown';
     }
     return is === 'registry' ? 'registry' : 'nodes';
+  }
+
+  /** Returns the references under which nodes have pulled the image that a name, a digest or an ID selects. */
+  registrySourcesOf(tx: ReadTx, image: string): string[] {
+    const { index } = this.#ports;
+    const copies = [
+      ...imagesByContent({ tx, index }, image),
+      ...index.copiesOf(parseImageName(image)).map((copy) => copy.image),
+    ];
+    return [...new Set(copies.flatMap(({ digests }) => digests))];
   }
 
   /** Whether nodes have an image that none of them has pulled from a registry. A digest takes precedence over the tag. */

@@ -52,7 +52,7 @@ function ownImage({ index, project, retained }: Lookup, image: string): string |
 }
 
 /** Returns the images that a node would find for a digest or ID, whatever their names are. */
-function imagesByContent({ tx, index }: Lookup, image: string): NodeImage[] {
+export function imagesByContent({ tx, index }: Pick<Lookup, 'tx' | 'index'>, image: string): NodeImage[] {
   const id = imageIdPrefixOf(image);
   if (id !== undefined) {
     return tx

@@ -47,7 +47,7 @@ const DERIVED_KINDS: ReadonlySet<Kind> = new Set<Kind>([
   'volumeTransfer',
 ]);
 const DERIVED_FIELDS: ReadonlySet<string> = new Set(
-  'id version createdAtMs updatedAtMs changedFrom signedInAtMs mayEnrollUntilMs deployedAtMs deployedBy copies releases admissions'.split(
+  'id version createdAtMs updatedAtMs changedFrom signedInAtMs mayEnrollUntilMs deployedAtMs deployedBy copies releases admissions imageAccess declaredRestrictions'.split(
     ' ',
   ),
 );

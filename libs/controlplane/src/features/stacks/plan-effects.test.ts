@@ -21,13 +21,24 @@ test.each<[Labels, Labels, string[]]>([
   [SITE, { ...SITE, 'domain.port': '3000' }, ['The route of a.test will change, and use port 3000.']],
   [SITE, { 'domain-x': 'a.test', 'domain-x.port': '8000' }, []],
   [SITE, { ...SITE, 'domain.redirect-from': 'www.a.test' }, ['Domain www.a.test will redirect to a.test.']],
-  [PRIVATE, SITE, ['The restriction domain.allow will be removed.', 'Domain a.test will accept clients from any address.']],
+  [
+    PRIVATE,
+    SITE,
+    ['The restriction domain.allow will be removed.', 'Domain a.test will accept clients from any address.'],
+  ],
   [PRIVATE, {}, ['Domain a.test will no longer be routed to this service.']],
-  [{ ...SITE, 'domain.maintenance': 'true' }, SITE, ['The restriction domain.maintenance will be removed.', 'Domain a.test will leave maintenance mode.']],
+  [
+    { ...SITE, 'domain.maintenance': 'true' },
+    SITE,
+    ['The restriction domain.maintenance will be removed.', 'Domain a.test will leave maintenance mode.'],
+  ],
   [
     { ...SITE, 'domain.forward-auth': 'b.test', 'domain.forward-auth-path': '/' },
     SITE,
-    ['The restriction domain.forward-auth will be removed.', 'Domain a.test will no longer require forward authentication.'],
+    [
+      'The restriction domain.forward-auth will be removed.',
+      'Domain a.test will no longer require forward authentication.',
+    ],
   ],
   [SCALED, {}, ['Autoscaling will be turned off.']],
   [SCALED, { ...SCALED, 'autoscale.min': '1' }, []],

@@ -41,7 +41,8 @@ export function planEffects(
   const [old, next] = [featuresOf(before, usesExposedPorts), featuresOf(after, usesExposedPorts)];
   const lifted = before && after ? removedRestrictions(before, after) : [];
   const removed = [...old.values()].filter(
-    ({ key, parent }) => !next.has(key) && !lifted.includes(key) && (parent === undefined || next.has(parent)),
+    ({ key, parent }) =>
+      !next.has(key) && !lifted.includes(key) && (parent === undefined || next.has(parent)),
   );
   const changed = [...next.values()].filter((feature) => !isDeepEqual(feature, old.get(feature.key)));
   return [

@@ -1,6 +1,13 @@
 import { listNames } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
-import { formatDomain, hasImplicitPort, nonHttpProtocolOf, routeLabelOf, routesOf, type ServiceSpec } from '@skep/model';
+import {
+  formatDomain,
+  hasImplicitPort,
+  nonHttpProtocolOf,
+  routeLabelOf,
+  routesOf,
+  type ServiceSpec,
+} from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 /** Warns about routes to unlikely ports. */

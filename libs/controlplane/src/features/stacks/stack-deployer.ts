@@ -28,8 +28,8 @@ import { STEPS_PER_SLICE, dryRunInSteps, dryRunWithReview, inOneStep } from './d
 import { imageWarnings } from './image-warnings.ts';
 import { composeError } from './parse-compose.ts';
 import { assertPlan, toPlan, toPlanAction, releaseCapacity } from './plan-builder.ts';
+import { restrictionWarnings } from './restriction-warnings.ts';
 import { assertCurrentRevision, resolveRevisionRequest, servedSpecs } from './rollback-request.ts';
-import { quarantineWarnings, restrictionWarnings } from './restriction-warnings.ts';
 import { routeWarnings } from './route-warnings.ts';
 import { withSecretValues } from './secret-resolver.ts';
 import { settingWarnings } from './setting-warnings.ts';
@@ -458,8 +458,7 @@ export class StackDeployer<C extends Requester> {
       actions,
       warnings: [
         ...settingWarnings(stack),
-        ...quarantineWarnings(result.stack),
-        ...restrictionWarnings(tx, result.changes),
+        ...restrictionWarnings(tx, result),
         ...routeWarnings(tx, changed),
         ...socketWarnings(changed, tx.list('node').length),
         ...changed.flatMap((spec) => ignoredNetworkWarnings(tx, spec)),

@@ -2,11 +2,11 @@ import { defined } from '@skep/kernel';
 import type { Service, Stack, StackDefinition, StackRestore } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { keepRestrictions } from '../../routes/restrictions.ts';
 import { restoreImageDigest } from '../../tasks/image-digests.ts';
 import { skipRun } from '../../tasks/skipped-run.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
 import type { ControlEnv } from '../env.ts';
-import { keepRestrictions } from '../../routes/restrictions.ts';
 import { assertStackDomains } from '../service-routes.ts';
 import { createService, removeService, updateService } from '../service.ts';
 import { objectsOfStack, removalOf } from '../stacks/stack-prune.ts';
@@ -82,7 +82,12 @@ export function applyService(
   const { id } =
     existing === undefined
       ? createService(tx, spec, env, true)
-      : updateService(tx, { service: existing.id, spec: keepRestrictions(existing, spec, 'rollback'), isStackDeploy: true, isRollback: true });
+      : updateService(tx, {
+          service: existing.id,
+          spec: keepRestrictions(existing, spec, 'rollback'),
+          isStackDeploy: true,
+          isRollback: true,
+        });
   // The data has the migrations of this revision, and of no later one.
   const service = tx.patch('service', id, {
     preStart: undefined,

@@ -188,7 +188,10 @@ test('a copy stays in quarantine through deploys, until a user lifts it', () => 
   expect(shop.start({ as: 'copy' }).warnings.join()).toContain('swarm stack unquarantine copy');
   shop.runControllers();
   const quarantined = (): string[] =>
-    shop.view.list('service').flatMap(({ spec, isQuarantined }) => (isQuarantined === true ? spec.name : [])).sort();
+    shop.view
+      .list('service')
+      .flatMap(({ spec, isQuarantined }) => (isQuarantined === true ? spec.name : []))
+      .sort();
   expect(quarantined()).toEqual(['copy_db', 'copy_web', 'copy_worker1']);
 
   const deploy = (target = 'none'): unknown => {
@@ -198,7 +201,14 @@ test('a copy stays in quarantine through deploys, until a user lifts it', () => 
       task: { container: { image: 'app' }, networks: [{ target }] },
       mode: { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
     };
-    const input = { name: 'copy', services: [job], secrets: [], configs: [], networks: [], deployedBy: 'ada' };
+    const input = {
+      name: 'copy',
+      services: [job],
+      secrets: [],
+      configs: [],
+      networks: [],
+      deployedBy: 'ada',
+    };
     return shop.run((tx) => deployStack(tx, { ...input, isReset: true }, shop));
   };
   const nextTickMs = () => shop.view.byName('service', 'copy_mail')?.schedule?.nextTickMs;

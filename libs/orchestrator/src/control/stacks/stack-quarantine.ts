@@ -28,7 +28,9 @@ export function quarantineStack(tx: WriteTx, stack: Stack): Stack {
 export function unquarantineStack(tx: WriteTx, name: string): StackBatch {
   const stack = resolveStack(tx, name);
   assertNoStackOperation(tx, stack.name);
-  const pending = objectsOfStack(tx, stack.name).services.filter(({ isQuarantined }) => isQuarantined === true);
+  const pending = objectsOfStack(tx, stack.name).services.filter(
+    ({ isQuarantined }) => isQuarantined === true,
+  );
   const batch = changeBatch(pending, (service: Service) => {
     if (service.schedule?.suspended?.by === QUARANTINE_ACTOR) {
       resumeSchedule(tx, service);

@@ -12,6 +12,7 @@ import {
 import type { WriteTx } from '@skep/store';
 
 import { withDefaultLimits } from '../../quota/default-limits.ts';
+import { declareRestrictions, inheritRestrictions, keepRestrictions } from '../../routes/restrictions.ts';
 import { withAutoscaledReplicas } from '../../tasks/autoscale-policy.ts';
 import { runsOnce } from '../../tasks/good-revision.ts';
 import { restoreImageDigest } from '../../tasks/image-digests.ts';
@@ -21,7 +22,6 @@ import { followedVersion } from '../../tasks/version-range.ts';
 import { deferredDefaultsOf } from '../deferred-defaults.ts';
 import type { ControlEnv } from '../env.ts';
 import { resolveService } from '../resolve.ts';
-import { declareRestrictions, inheritRestrictions, keepRestrictions } from '../../routes/restrictions.ts';
 import { resolveServiceSpec } from '../service-spec.ts';
 import { createService, isRetryable, updateService, withImage, startedStatus } from '../service.ts';
 
@@ -69,7 +69,8 @@ interface ServiceDeploy {
  */
 export function deployService(tx: WriteTx, spec: ServiceSpec, deploy: ServiceDeploy): StackChange {
   const { rollback } = deploy;
-  const change = rollback === undefined ? applyDefinition(tx, spec, deploy) : rollBack(tx, spec, deploy, rollback);
+  const change =
+    rollback === undefined ? applyDefinition(tx, spec, deploy) : rollBack(tx, spec, deploy, rollback);
   if (change.op !== 'none') {
     const service = resolveService(tx, change.id);
     const declaredRestrictions = declareRestrictions(service.declaredRestrictions, 'file', spec);
@@ -80,7 +81,12 @@ export function deployService(tx: WriteTx, spec: ServiceSpec, deploy: ServiceDep
   return change;
 }
 
-function rollBack(tx: WriteTx, spec: ServiceSpec, deploy: ServiceDeploy, rollback: StackRollback): StackChange {
+function rollBack(
+  tx: WriteTx,
+  spec: ServiceSpec,
+  deploy: ServiceDeploy,
+  rollback: StackRollback,
+): StackChange {
   const existing = tx.byName('service', spec.name);
   const served = rollback.served.get(spec.name);
   const isOneShot = restoresOneShot(tx, spec, rollback);
@@ -147,7 +153,9 @@ function applyDefinition(
   const isUnchanged = isFromFile(existing.spec, spec) && !isReset;
   // A newer digest from a registry is drift, which a rollback keeps too.
   const build = resolved === imageOf(spec) ? resolved : image;
-  const target = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, build), replaced) : withKept(fromFile);
+  const target = isUnchanged
+    ? withNewPayloads(withNewBuild(existing.spec, spec, build), replaced)
+    : withKept(fromFile);
   return {
     kind: 'service',
     op: changeService(tx, existing, target, rollback !== undefined),

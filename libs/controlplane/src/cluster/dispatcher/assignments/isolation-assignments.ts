@@ -12,7 +12,13 @@ import {
 import { hasNetworkPolicy, networkPolicyOf } from '@skep/model/network-policy';
 import { ipv6AddressesOf } from '@skep/model/node-addresses';
 import { projectOf, type ReadTx } from '@skep/store';
-import { ISOLATION_ID, type WireHostPorts, type WireIsolation, type WirePolicy, type WireRoutes } from '@skep/wire';
+import {
+  ISOLATION_ID,
+  type WireHostPorts,
+  type WireIsolation,
+  type WirePolicy,
+  type WireRoutes,
+} from '@skep/wire';
 
 import type { AssignmentView, ChangedObject } from './assignment-view.ts';
 import { withFingerprint, type DesiredObject } from './change-cache.ts';
