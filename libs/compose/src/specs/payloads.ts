@@ -99,7 +99,8 @@ function declaredPayloads(kind: 'secrets' | 'configs', context: StackContext): P
     const found = findPayloadData(declared, context);
     if (found instanceof Uint8Array) {
       return limitedAt({ path: [kind, key], atKey: true }, () => {
-        context.budget.spend(found.length);
+        // The leader compiles each template again, on its main thread.
+        context.budget.spend(found.length * (declared.template_driver === undefined ? 1 : 4));
         return withData({ ...base, data: found }, { kind, key, declared }, context);
       });
     }

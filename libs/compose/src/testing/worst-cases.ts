@@ -154,6 +154,13 @@ export const WORST_CASES: Readonly<Record<string, WorstCase>> = {
     run: () => stack(`${WEB}configs:\n${lines(900, (i) => `  c${i}: {file: f}`)}`, { f: LARGE }),
     expected: /^:46: .* 16 MiB/,
   },
+  'one template for many configs': {
+    run: () =>
+      stack(`${WEB}configs:\n${lines(30, (i) => `  c${i}: {file: f, template_driver: golang}`)}`, {
+        f: LARGE,
+      }),
+    expected: /^:15: .* 16 MiB/,
+  },
   'a loop in an environment variable': {
     run: () =>
       stack(`${WEB}    environment:\n${lines(1000, (i) => `      A${i}: '{{range 400000}}{{end}}'`)}`),
