@@ -111,7 +111,7 @@ function changedSeed(stack: string, flags: SettingFlags, stored: Seed | undefine
 }
 
 function scrubOf(
-  flags: SettingFlags & { readonly scrub: string | undefined },
+  flags: Omit<SettingFlags, 'scrub'> & { readonly scrub: string | undefined },
   stored: Partial<NonNullable<Seed['scrub']>> = {},
 ): Seed['scrub'] {
   const { scrub: command = stored.command, scrubService: service = stored.service } = flags;
