@@ -131,7 +131,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   loopsSeeOneOffTasks: ['oneoff', 1, 'anytime_oneOffIsNoReplica'],
   moveIgnoresMounts: ['rebalance', 1, 'anytime_dataBoundTaskStays'],
   forgetMoveBudget: ['rebalance', 3, 'anytime_moveBudgetHolds'],
-  moveStopsFirst: ['rebalance', 4, 'anytime_movingSlotHasRunningTask'],
+  moveStopsFirst: ['rebalance', 2, 'anytime_movingSlotHasRunningTask'],
   skipOfflineNodes: ['ca', 1, 'anytime_nodesTrustEachOther'],
   skipRetirePhase: ['ca', 1, 'anytime_oldRootIsUntrusted'],
   failoverStallsRotation: ['ca', 1, 'eventually_caRotationEnds'],

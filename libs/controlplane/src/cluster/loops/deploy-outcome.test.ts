@@ -97,7 +97,8 @@ describe('a failed dependency', () => {
   test.each([
     ['a job that gave up', { mode: JOB }, { condition: 'on-failure', maxAttempts: 1 }, 'failed'],
     ['a global job that gave up', { mode: { type: 'global-job' } }, ONCE, 'failed'],
-    ['a job that keeps failing', { mode: JOB }, { condition: 'on-failure' }, 'looping'],
+    ['a job that keeps failing', { mode: JOB }, { condition: 'on-failure', maxAttempts: 100 }, 'looping'],
+    ['a job with the default limit', { mode: JOB }, { condition: 'on-failure' }, 'failed'],
     ['a one-shot service', {}, ONCE, 'failed'],
     ['a one-shot service that is retried', {}, { condition: 'on-failure' }, 'failed'],
   ] as const)('is named through a chain until it is fixed: %s', (_what, more, restart, cause) => {
