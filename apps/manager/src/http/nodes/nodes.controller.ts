@@ -8,8 +8,8 @@ import { NodeSpec, failoverSettingsOf, type Node, type NodeRole } from '@skep/mo
 import { systemReservedOn } from '@skep/model/system-reserved';
 import { assertVersion } from '@skep/orchestrator/control/env';
 import { updateNode } from '@skep/orchestrator/control/node';
-import { exclusionWarnings } from '@skep/orchestrator/control/node-exclusions';
 import { acceptClone } from '@skep/orchestrator/control/node-clones';
+import { exclusionWarnings } from '@skep/orchestrator/control/node-exclusions';
 import { failOverNodes } from '@skep/orchestrator/control/node-failover';
 import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
