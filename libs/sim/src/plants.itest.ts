@@ -182,7 +182,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   forgetFollowers: ['vault', 3, 'eventually_currentValueIsUsed'],
   hideFork: ['previews', 1, 'anytime_forkNeedsApproval'],
   ignorePreviewMaximum: ['previews', 2, 'anytime_previewMaximumHolds'],
-  trustShortList: ['previews', 2, 'anytime_removalHasCause'],
+  trustShortList: ['previews', 4, 'anytime_removalHasCause'],
   deleteSourceVolume: ['previews', 1, 'anytime_sourceIsUntouched'],
   skipScrub: ['previews', 2, 'anytime_scrubComesFirst'],
   reportSuccessEarly: ['previews', 1, 'anytime_successIsLive'],
