@@ -12,7 +12,12 @@ test('a service stops following its tag when its project gets signing keys', () 
   const store = new TestStore();
   const { id } = store.run((tx) => createService(tx, aSpec('web'), store));
   const service = () => store.view.get('service', id)!;
-  const task = () => newTask(service(), { slot: 1, desiredState: 'running' }, { id: 'task', nowMs: 1 });
+  const task = () => ({
+    ...newTask(service(), { slot: 1, desiredState: 'running' }, { id: 'task', nowMs: 1 }),
+    version: 1,
+    createdAtMs: 1,
+    updatedAtMs: 1,
+  });
   const image = () => imageOfTask(service(), task(), digestSettingsOf(store.view, service())).image;
   store.run((tx) => recordImageDigest(tx, task(), { digest: DIGEST, state: 'preparing' }));
   expect(image()).toBe('sample');
