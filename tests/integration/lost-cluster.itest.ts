@@ -77,6 +77,10 @@ test('one command restores the image and the volume, and backups resume', async 
   expect(await fixture.swarmOk('h1', 'exec', 'shop_db', 'cat', '/built', '/data/orders')).toBe(
     'built\norders',
   );
+  // The lost manager may have volumes that no backup has, until it is removed.
+  const { exitCode, stderr } = await fixture.swarm('h1', 'backup', 'run');
+  expect(exitCode).toBe(6);
+  await fixture.dockerOk('h1', 'node', 'rm', /missing the volumes of (\w+)/.exec(stderr)?.[1] ?? '');
   expect(await fixture.swarmOk('h1', 'backup', 'run')).toContain('h2/shop_data');
   expect((await fixture.swarm('h1', 'doctor')).stdout).not.toContain('backups are paused');
 });
