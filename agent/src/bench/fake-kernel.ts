@@ -50,9 +50,9 @@ export class FakeKernel {
   }
 
   #apply(): void {
-    const { kernel, nft, flows, policy } = this.#planner.plan(this.#host.planInput());
+    const { kernel, nft, flows, policy, bridgeFilter } = this.#planner.plan(this.#host.planInput());
     const { additions, removals } = this.#cache.reconcile(kernel.values, kernel.takeChanges().keys());
-    [nft, policy?.inet, policy?.bridge].forEach((table) => table?.takeDelta());
+    [nft, policy, bridgeFilter].forEach((table) => table?.takeDelta());
     flows.takeChanges();
     if (additions.length + removals.length > 0) {
       this.#onChange();

@@ -49,7 +49,16 @@ export function describeObjects(kernel: KernelState): string[] {
 }
 
 /** Returns a plan as text that does not depend on the order of entries, nor on which backend has which index. */
-export function comparablePlan({ kernel, flows, nft, nft6, policy, udpPorts, ...rest }: NetworkPlan): string {
+export function comparablePlan({
+  kernel,
+  flows,
+  nft,
+  nft6,
+  policy,
+  bridgeFilter,
+  udpPorts,
+  ...rest
+}: NetworkPlan): string {
   const linesOf = (entries: Iterable<unknown>): string[] =>
     [...entries].map((each) => JSON.stringify(each)).sort();
   const setLines = ([name, { elements }]: [string, NftSet]): string[] => {
@@ -60,6 +69,6 @@ export function comparablePlan({ kernel, flows, nft, nft6, policy, udpPorts, ...
     table === undefined ? ['no table'] : [...linesOf(table.chains), ...[...table.sets].flatMap(setLines)];
   return [
     ...[kernel.values, flows.values, udpPorts.bindings, udpPorts.subnets, [rest]].flatMap(linesOf),
-    ...[nft, nft6, policy?.inet, policy?.bridge].flatMap(tableLines),
+    ...[nft, nft6, policy, bridgeFilter].flatMap(tableLines),
   ].join('\n');
 }
