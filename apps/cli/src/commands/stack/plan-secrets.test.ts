@@ -10,13 +10,14 @@ test('a plan and its drift show which secret changes, but not its value', () => 
     { path: 'task.container.args', after: ['postgres://app:hunter3@db'] },
     { path: 'labels.api.token', before: 'hunter4' },
   ];
+  const impact = { tasksStarted: 0, tasksRestarted: 1, tasksStopped: 0 };
   const plan: Plan = {
     planId: 'p',
     baseRev: 1,
-    actions: [{ kind: 'service', op: 'update', name: 'web', changes, drift: changes }],
+    actions: [{ kind: 'service', op: 'update', name: 'web', changes, drift: changes, ...impact }],
     warnings: [],
     blockers: [],
-    impact: { tasksStarted: 0, tasksRestarted: 1, tasksStopped: 0 },
+    impact,
   };
   const text = renderPlan(plan);
   expect(text).not.toContain('hunter');
