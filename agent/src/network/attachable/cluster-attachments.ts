@@ -1,6 +1,7 @@
 import { Mutex } from '@skep/io/concurrency';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
+import { METADATA_ADDRESSES } from '@skep/model/cloud-metadata';
 import {
   ATTACHED_CONTAINERS_MAX,
   type WireAttachmentResult,
@@ -236,6 +237,10 @@ export class ClusterAttachments implements NetworkProvider {
     this.#leases = [...this.#leases, ...missing];
     this.#isUsed ||= missing.length > 0;
     return this.#options.provider.adopt(live);
+  }
+
+  get metadataAddresses(): readonly string[] {
+    return this.#options.provider.metadataAddresses ?? METADATA_ADDRESSES;
   }
 
   referenceOf(reference: string): string | undefined {

@@ -40,14 +40,15 @@ const tables = new NftTables('skep', {
 const [plan, cache, differences] = [plannerOfInputs(), new KernelCache(new Map()), [] as string[]];
 const histories = fc.sample(randomHistory, { seed: 1, numRuns: 5 });
 for (const [step, { cluster, ...rest }] of histories.flat().entries()) {
-  // Encrypted networks need a tunnel.
+  // Encrypted networks and links need a tunnel.
+  const peers = cluster?.peers.map(({ hasEncryptedLinks: _links, ...peer }) => peer) ?? [];
   const networks = cluster?.networks.map(({ driverOpts: _options, ...network }) => network) ?? [];
   // Most changes of the policy table need nft.
   const isolation = step < 24 ? cluster?.isolation : undefined;
   const input = {
     ...rest,
     host: { ...rest.host, hasFastPath: false },
-    ...(cluster && { cluster: { ...cluster, networks, isolation } }),
+    ...(cluster && { cluster: { ...cluster, networks, peers, isolation } }),
   };
   const planned = plan(input);
   for (const link of planned.kernel.values.values()) {

@@ -109,8 +109,8 @@ const choices = fc.record({
   endpoints: each(['e0', 'e1', 'e2', 'e3', 'e4', 'e5', 'e6', 'e7'], endpoint),
   containers: each(['c0', 'c1', 'c2'], container),
   peers: each(['n2', 'n3'], (nodeId, index) =>
-    fc.tuple(mostly, rarely, rarely).map(([isReady, hasMoved, isPublic]) => ({
-      ...(isPublic && ({ hasEncryptedLinks: true } as const)),
+    fc.tuple(mostly, rarely).map(([isReady, hasMoved]) => ({
+      ...(hasMoved && ({ hasEncryptedLinks: true } as const)),
       nodeId,
       hostname: nodeId,
       addr: `10.88.${Number(hasMoved)}.${2 + index}`,
