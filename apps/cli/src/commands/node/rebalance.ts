@@ -25,7 +25,7 @@ interface Flags {
 const DETACH_HINT =
   'The rebalance continues. Check it with "swarm rebalance --status", or stop it with "swarm rebalance --cancel"';
 
-const OVERLAP_NOTE = `Each new task starts before the old one stops, so even a service with one replica briefly runs twice.
+const ORDER_NOTE = `Each move follows the update order of its service. With stop-first, one replica at a time is stopped.
 To exclude a service: swarm service update --rebalance false SERVICE`;
 
 /** Registers `swarm rebalance`. Its actions are flags, because a subcommand could be the name of a service. */
@@ -175,7 +175,7 @@ function renderPlan({ moves, nodes, staying, isTruncated }: RebalancePlan): stri
     moves.length === 0 ? 'No tasks to move.' : renderTable(['TASK', 'FROM', 'TO'], moveRows),
     renderTable(['NODE', 'BEFORE', 'AFTER'], nodeRows),
     ...(staying.length === 0 ? [] : [renderTable(['SERVICE', 'STAYING', 'REASON'], stayRows)]),
-    ...(moves.length === 0 ? [] : [OVERLAP_NOTE]),
+    ...(moves.length === 0 ? [] : [ORDER_NOTE]),
     ...(isTruncated ? ['The plan has reached its size limit. Run the command again afterwards.'] : []),
   ].join('\n\n');
 }
