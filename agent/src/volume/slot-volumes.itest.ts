@@ -79,7 +79,8 @@ test('a rename that a crash has interrupted is completed', async () => {
   await node.fixture.inside(id, 'echo 1 >/bin/rows');
   const [mount] = (await node.fixture.engine.containers.inspect(id)).mounts;
   await node.fixture.engine.volumes.create({ name });
-  await node.restart(() => renameSync(mount?.source ?? '', node.path(name)));
+  const directory = node.path(name);
+  await node.restart(() => renameSync(mount?.source ?? '', directory));
   expect(await keep(id, prefix)).toEqual([name]);
   await node.fixture.remove(id);
   expect(readFileSync(node.path(name, 'rows'), 'utf8')).toBe('1\n');
