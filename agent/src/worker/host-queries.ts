@@ -42,6 +42,7 @@ type DelegatedRequest =
       | 'pruneBuildCache'
       | 'removeRetainedLogs'
       | 'retainedLogs'
+      | 'unknown'
     >
   | Parameters<NodeBuilds['handle']>[0]
   | Parameters<NodeVolumes['handle']>[0];
@@ -149,6 +150,9 @@ export class HostQueryHandler {
 
   /** Passes a query to the part of the worker that handles it. */
   async #delegate(query: DelegatedRequest): Promise<HostResponse<HostRequest['ask']>> {
+    if (query.ask === 'unknown') {
+      throw new SwarmError('unimplemented', 'this node does not support the request; finish the upgrade');
+    }
     if (query.ask === 'retainedLogs') {
       return this.#worker.retainedLogs?.list(query.filter) ?? { tasks: [], total: 0 };
     }

@@ -31,7 +31,7 @@ test('the gates that 0.2.0 passes never change', () => {
 });
 
 test('a release adds one level of each kind', () => {
-  expect([SESSION_LEVEL, MANAGER_LEVEL]).toEqual([10, 8]);
+  expect([SESSION_LEVEL, MANAGER_LEVEL]).toEqual([11, 8]);
 });
 
 test('a session feature depends on the engine label, and a manager feature on the stored level', () => {

@@ -119,6 +119,8 @@ export const VERSION_GATES = {
   logSearch: { session: 10 },
   /** `Assignments.retained`. */
   retainedAssignments: { session: 10 },
+  /** `WireTask.egress`, `TaskStatus.localData`, `hasEncryptedLinks` and `WirePolicy.isQuarantined`. */
+  safeDefaults: { session: 11 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },

@@ -35,6 +35,8 @@ const Name = z.string().min(1).max(256);
  * document.
  */
 export const HostRequest = z.discriminatedUnion('ask', [
+  /** What a node decodes any other request to. It fails that request, and keeps its session. */
+  z.strictObject({ ask: z.literal('unknown') }),
   z.strictObject({ ask: z.literal('containers') }),
   z.strictObject({ ask: z.literal('images') }),
   /** `measure` recomputes the volume sizes. Otherwise the response has the cached sizes. */
@@ -248,6 +250,7 @@ export const HOST_RESPONSES = {
   removeImage: z.object({ untagged: z.array(z.string()), deleted: z.array(z.string()) }),
   removeVolume: z.null(),
   applyTrust: z.null(),
+  unknown: z.never(),
   hasProgram: z.boolean(),
   ...VOLUME_RESPONSES,
   ...VOLUME_SET_RESPONSES,

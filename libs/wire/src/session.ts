@@ -60,7 +60,7 @@ const execOptions = {
 /** Streams about a host rather than its tasks. Only for agents with the gate `hostStreams`. */
 export const HostStreamOpen = z.discriminatedUnion('kind', [
   /** The response arrives as `data`. */
-  z.strictObject({ kind: z.literal('host'), question: HostRequest }),
+  z.strictObject({ kind: z.literal('host'), question: HostRequest.catch({ ask: 'unknown' }) }),
   /** Like `logs` and `exec`, for any container. */
   z.strictObject({ kind: z.literal('containerLogs'), container: z.string(), ...logOptions }),
   z.strictObject({ kind: z.literal('containerExec'), container: z.string(), ...execOptions }),

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { globalTimers } from '@skep/kernel/testing';
-import type { TaskState, TaskStatus } from '@skep/model';
+import { levelOf, type TaskState, type TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
 import { StatusReporter } from './status-reporter.ts';
@@ -112,4 +112,13 @@ describe('StatusReporter', () => {
     reporter.connected();
     expect(sent.map(states)).toEqual([['a:preparing']]);
   });
+});
+
+test.each([
+  [levelOf('safeDefaults') - 1, undefined],
+  [levelOf('safeDefaults'), ['/srv']],
+])('a leader of level %i gets the local data %j', (level, localData) => {
+  reporter.report('t1', { ...status('running'), localData: ['/srv'] });
+  reporter.connected(level);
+  expect(sent.map(({ updates }) => updates[0]?.status.localData)).toEqual([localData]);
 });

@@ -31,9 +31,11 @@ function toUpdate(
 ): StatusMessage['updates'][number] {
   return defined({
     taskId,
-    status: sessionSupports(leaderLevel, 'readinessChecks')
-      ? status
-      : defined({ ...status, readiness: undefined }),
+    status: defined({
+      ...status,
+      readiness: sessionSupports(leaderLevel, 'readinessChecks') ? status.readiness : undefined,
+      localData: sessionSupports(leaderLevel, 'safeDefaults') ? status.localData : undefined,
+    }),
     imageDigest: sessionSupports(leaderLevel, 'digestReports') ? imageDigest : undefined,
   });
 }

@@ -169,7 +169,7 @@ export class AssignmentFeed {
       case 'policy':
       case 'hostPorts':
         return sessionSupports(sessionLevel, 'isolation')
-          ? desiredIsolationObject(view, kind, id)
+          ? desiredIsolationObject(view, kind, id, sessionLevel)
           : undefined;
       default:
         return runsProxy ? desiredRoutingObject(view, kind, id, sessionLevel) : undefined;

@@ -312,9 +312,10 @@ export class AssignmentSet {
         : undefined;
     }
     const settings = portSettingsOf(view.tx.cluster(), this.#sessionLevel);
-    const value = view.encryptedNodeIds.has(this.nodeId)
-      ? ({ publishIpv6: false, ...settings, hasEncryptedLinks: true } as const)
-      : settings;
+    const value =
+      view.encryptedNodeIds.has(this.nodeId) && sessionSupports(this.#sessionLevel, 'safeDefaults')
+        ? ({ publishIpv6: false, ...settings, hasEncryptedLinks: true } as const)
+        : settings;
     return value && withFingerprint({ op: 'put', kind, id, value });
   }
 

@@ -1,3 +1,4 @@
+import { defined } from '@skep/kernel';
 import { sessionSupports, type Node } from '@skep/model';
 
 import type { AssignmentView } from './assignment-view.ts';
@@ -11,8 +12,11 @@ export function desiredPeer(node: Node | undefined, sessionLevel: number): Desir
   if (peer === undefined) {
     return undefined;
   }
-  const { otherAddrs: _otherAddrs, ...basic } = peer;
-  const value = sessionSupports(sessionLevel, 'peerAddresses') ? peer : basic;
+  const value = defined({
+    ...peer,
+    otherAddrs: sessionSupports(sessionLevel, 'peerAddresses') ? peer.otherAddrs : undefined,
+    hasEncryptedLinks: sessionSupports(sessionLevel, 'safeDefaults') ? peer.hasEncryptedLinks : undefined,
+  });
   return withFingerprint({ op: 'put', kind: 'peer', id: peer.nodeId, value });
 }
 

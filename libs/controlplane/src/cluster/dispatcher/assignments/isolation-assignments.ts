@@ -130,19 +130,21 @@ export function isIsolationCurrent(
 }
 
 /** A quarantine overrides whatever the spec allows the tasks to connect to. */
-function policyOf(tx: ReadTx, service: Service | undefined): WirePolicy | undefined {
+function policyOf(tx: ReadTx, service: Service | undefined, sessionLevel: number): WirePolicy | undefined {
   if (service === undefined || (service.isQuarantined !== true && !hasNetworkPolicy(service.spec))) {
     return undefined;
   }
   const { id, spec, isQuarantined } = service;
   const policy = { serviceId: id, ...networkPolicyOf(spec, projectOf(tx, spec.name)) };
-  return isQuarantined === true ? { ...policy, allowTo: [], nodePorts: [], isQuarantined } : policy;
+  const mark = sessionSupports(sessionLevel, 'safeDefaults') ? ({ isQuarantined: true } as const) : {};
+  return isQuarantined === true ? { ...policy, allowTo: [], nodePorts: [], ...mark } : policy;
 }
 
 function changeOf(
   view: AssignmentView,
   kind: IsolationKind,
   id: string,
+  sessionLevel: number,
 ): DesiredObject['change'] | undefined {
   const { tx } = view;
   switch (kind) {
@@ -151,7 +153,7 @@ function changeOf(
       return value && { op: 'put', kind, id: ISOLATION_ID, value };
     }
     case 'policy': {
-      const value = policyOf(tx, tx.get('service', id));
+      const value = policyOf(tx, tx.get('service', id), sessionLevel);
       return value && { op: 'put', kind, id, value };
     }
     case 'hostPorts': {
@@ -175,8 +177,9 @@ export function desiredIsolationObject(
   view: AssignmentView,
   kind: IsolationKind,
   id: string,
+  sessionLevel: number,
 ): DesiredObject | undefined {
-  const change = changeOf(view, kind, id);
+  const change = changeOf(view, kind, id, sessionLevel);
   return change && withFingerprint(change);
 }
 

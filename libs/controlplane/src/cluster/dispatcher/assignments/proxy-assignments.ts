@@ -180,7 +180,8 @@ function desiredRoutes(value: WireRoutes): DesiredObject {
 
 function desiredServiceRoutes({ tx }: AssignmentView, service: Service): DesiredObject | undefined {
   const { id, createdAtMs } = service;
-  const routes = [...servedRoutesOf(service)];
+  // Only deploys read the mark.
+  const routes = servedRoutesOf(service).map(({ isPublic: _isPublic, ...route }) => route);
   return routes.length === 0
     ? undefined
     : desiredRoutes(

@@ -45,7 +45,7 @@ export function desiredTask(
   const portCheck = sessionSupports(sessionLevel, 'portReadiness')
     ? portCheckOf(task, service, view.tx.cluster())
     : undefined;
-  const egress = egressOf(service);
+  const egress = sessionSupports(sessionLevel, 'safeDefaults') ? egressOf(service) : undefined;
   const change = {
     op: 'put',
     kind: 'task',

@@ -212,14 +212,17 @@ export function toWireTask(
   stored: WireTask,
   { service, sessionLevel }: { readonly service: Service | undefined; readonly sessionLevel: number },
 ): WireTask {
+  // A node that was downgraded may have reported data and ports, and run sidecars before.
+  const status = sessionSupports(sessionLevel, 'safeDefaults')
+    ? stored.status
+    : defined({ ...stored.status, localData: undefined });
   const task = withoutManagerFields(
-    // A node that was downgraded may have reported ports and run sidecars before.
     sessionSupports(sessionLevel, 'portReadiness')
-      ? stored
+      ? { ...stored, status }
       : defined({
           ...stored,
           awaitedSidecars: undefined,
-          status: defined({ ...stored.status, ports: undefined, readiness: undefined }),
+          status: defined({ ...status, ports: undefined, readiness: undefined }),
         }),
   );
   const { networks } = task.spec;
