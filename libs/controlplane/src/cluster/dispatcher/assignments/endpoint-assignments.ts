@@ -12,7 +12,7 @@ export function desiredPeer(node: Node | undefined, sessionLevel: number): Desir
   if (peer === undefined) {
     return undefined;
   }
-  const value = defined({
+  const value = defined<typeof peer>({
     ...peer,
     otherAddrs: sessionSupports(sessionLevel, 'peerAddresses') ? peer.otherAddrs : undefined,
     hasEncryptedLinks: sessionSupports(sessionLevel, 'safeDefaults') ? peer.hasEncryptedLinks : undefined,

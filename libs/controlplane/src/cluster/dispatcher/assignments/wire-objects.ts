@@ -215,7 +215,7 @@ export function toWireTask(
   // A node that was downgraded may have reported data and ports, and run sidecars before.
   const status = sessionSupports(sessionLevel, 'safeDefaults')
     ? stored.status
-    : defined({ ...stored.status, localData: undefined });
+    : defined<Task['status']>({ ...stored.status, localData: undefined });
   const task = withoutManagerFields(
     sessionSupports(sessionLevel, 'portReadiness')
       ? { ...stored, status }
