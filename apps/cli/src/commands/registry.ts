@@ -94,7 +94,7 @@ function registerLogin(group: Command): void {
       'get short-lived credentials by running docker-credential-NAME on the managers',
     )
     .option(
-      '--share-with <projects>',
+      '--share-with <names>',
       'projects that may use them in addition to the default project, separated by commas, or "*"',
     )
     .handle<LoginOptions>(async ({ connection, options, args }) => {
