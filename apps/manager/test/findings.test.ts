@@ -27,6 +27,7 @@ beforeAll(async () => {
     tx.create('service', {
       id: 's',
       specVersion: 1,
+      hasSafeDefaults: true,
       spec: { ...spec, mode: { type: 'replicated', replicas: 0 } },
       redeploy,
     }),

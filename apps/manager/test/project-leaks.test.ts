@@ -157,7 +157,11 @@ async function call(endpoint: Endpoint, headers: Headers, refs: Refs, query: Ref
   );
   const needsNode =
     endpoint.query.safeParse({}).error?.issues.some((issue) => issue.path[0] === 'node') === true;
-  const search = new URLSearchParams({ ...(needsNode && { node: 'one' }), ...query });
+  const search = new URLSearchParams({
+    ...(needsNode && { node: 'one' }),
+    ...(endpoint === ENDPOINTS.planPrune && { keepLocalImages: 'false' }),
+    ...query,
+  });
   const body = endpoint.method === 'GET' ? undefined : endpoint.example;
   const response = await fixture.follower.request(endpoint.method, `/api/v1${path}?${search.toString()}`, {
     headers,

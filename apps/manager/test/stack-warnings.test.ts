@@ -47,11 +47,11 @@ test('the sample files get few warnings', async () => {
 test('groups warnings repeated in 20 services, with the most serious first', async () => {
   const services = Array.from({ length: 20 }, (_, index) => String(index)).map(
     (n) =>
-      `  s${n}: {image: a, container_name: c${n}, environment: [OPTION${n}, "A=$UNSET${n}"], volumes: [/etc/localtime:/etc/localtime:ro, /data]}`,
+      `  s${n}: {image: a, container_name: c${n}, environment: [OPTION${n}, "A=$UNSET${n}"], volumes: [/etc/localtime:/etc/localtime:ro, "data:/data"], deploy: {labels: [skep.concurrent-writes=true], update_config: {order: start-first}}}`,
   );
-  const { warnings } = await plan(['services:', ...services].join('\n'));
+  const { warnings } = await plan(['services:', ...services, 'volumes: {data: {}}'].join('\n'));
   expect(warnings.map(({ message }) => message)).toEqual([
-    expect.stringMatching(/^shop_s0, .*shop_s19: the anonymous volume/),
+    expect.stringMatching(/^shop_s0, .*shop_s19: .*volume shop_data/),
     expect.stringMatching(/not set.*UNSET0, .*UNSET19$/),
     expect.stringMatching(/OPTION0, .* and 12 more$/),
   ]);

@@ -5,6 +5,7 @@ import {
   MANAGER_LEVEL,
   SESSION_LEVEL,
   SESSION_LEVEL_LABEL,
+  levelOf,
   sidecarNetwork,
   type ServiceSpec,
 } from '@skep/model';
@@ -24,7 +25,7 @@ function newCluster() {
   for (const [index, node] of cluster.view.list('node').entries()) {
     const engine = {
       version: '1',
-      labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL - Number(index === 5)) },
+      labels: { [SESSION_LEVEL_LABEL]: String(index === 5 ? levelOf('taskLeases') - 1 : SESSION_LEVEL) },
     };
     const manager = {
       raftId: index + 1,

@@ -172,7 +172,7 @@ function backups(...records: object[]): Given {
 
 test.each([
   ['good', { rev: 1 }, []],
-  ['incomplete', { rev: 1, history: { error: 'down' } }, ['warning backup cluster.backup']],
+  ['incomplete', { rev: 1, history: { error: 'down' } }, ['error backup cluster.backup']],
   ['damaged', { rev: 1, error: 'bad checksum' }, ['error backup:damaged cluster.backupDamaged']],
   ['months old', { rev: 1, endedAtMs: NOW - 90 * DAY }, ['error backup:overdue cluster.backup']],
   ['failed', { error: 'no space' }, ['error backup cluster.backup', 'error backup:overdue cluster.backup']],
