@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 
-/** A pattern with catastrophic backtracking, or an expensive template, must not block swarmd. */
+/** A pattern with catastrophic backtracking must not block swarmd. */
 const TIMEOUT_MS = 500;
 
 /** Interrupts synchronous work that takes too long. @throws an error with the code `ERR_SCRIPT_EXECUTION_TIMEOUT`. */

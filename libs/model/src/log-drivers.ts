@@ -1,4 +1,11 @@
-import { closest, compileTemplate, errorMessage, parseBytes, parseDurationMs } from '@skep/kernel';
+import {
+  TemplateBudget,
+  closest,
+  compileTemplate,
+  errorMessage,
+  parseBytes,
+  parseDurationMs,
+} from '@skep/kernel';
 
 import { parseBooleanOption } from './bridge-options.ts';
 import { truncate } from './host-requirement.ts';
@@ -31,6 +38,8 @@ const TAG_FIELDS = [
   ...['ContainerID', 'ContainerName', 'ContainerImageID', 'ContainerImageName', 'ContainerLabels'],
   ...['ContainerEntrypoint', 'ContainerArgs', 'ContainerCreated'],
 ];
+/** The engine expands a tag on its main thread. */
+const TAG_BUDGET = { steps: 10_000, characters: 1024 * 1024 };
 const VALUE_LENGTH_MAX = 4096;
 
 /** Returns the number of a syslog facility, or undefined if there is none with this name or number. */
@@ -42,7 +51,8 @@ export function syslogFacilityOf(text: string): number | undefined {
 /** Compiles the option `tag`. @throws SwarmError `invalid_argument` */
 export function compileLogTag(text: string): (fields: object) => string {
   const fields = Object.fromEntries(TAG_FIELDS.map((name) => [name, null]));
-  return compileTemplate(text, { what: 'log option tag', fields, missing: '' });
+  const template = compileTemplate(text, { what: 'log option tag', fields, missing: '' });
+  return (data) => template(data, new TemplateBudget(TAG_BUDGET));
 }
 
 /** Compiles the option `labels-regex` or `env-regex`. Go's prefix `(?i)` ignores case. @throws SyntaxError */

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 
-import { SwarmError, isSwarmError } from '@skep/kernel';
+import { SwarmError } from '@skep/kernel';
 import { compileLogPattern, compileLogTag } from '@skep/model';
 
 import { withSyncTimeout } from '../../process/sync-timeout.ts';
@@ -85,10 +85,5 @@ export function logTag({ id, name, imageId, createdAtMs, config, effective }: Lo
     ContainerArgs: command.slice(1),
     ContainerCreated: new Date(createdAtMs).toISOString(),
   };
-  try {
-    return withSyncTimeout(() => compileLogTag(template)(fields));
-  } catch (cause: unknown) {
-    const message = "log opt 'tag' is too slow to expand; use a simpler template";
-    throw isSwarmError(cause) ? cause : new SwarmError('invalid_argument', message, { cause });
-  }
+  return compileLogTag(template)(fields);
 }

@@ -83,7 +83,7 @@ test('rejects a pattern that would block the engine, and attributes that fit no 
 
 test('rejects a tag that would block the engine', () => {
   const tag = `{{$s := printf "%1000s" "x"}}${'{{$s = print $s $s}}'.repeat(11)}{{range 500}}{{$t := split $s ""}}{{end}}`;
-  expect(() => checkLogAttributes(container({ tag }))).toThrow("log opt 'tag' is too slow");
+  expect(() => checkLogAttributes(container({ tag }))).toThrow('log option tag: too much text');
   expect(() => checkLogAttributes(container({ tag: '{{range 9999999}}{{end}}' }))).toThrow('too many');
 });
 
