@@ -24,6 +24,8 @@ export const StackDefinition = Stack.pick({
       digest: z.string().optional(),
       /** A job or a one-shot service, which a restore does not run. */
       isOneShot: z.boolean(),
+      /** See `Service`. */
+      hasSafeDefaults: z.literal(true).optional(),
     }),
   ),
   networks: z.array(NetworkSpec),

@@ -77,6 +77,7 @@ export class MovedStack {
       spec: this.#service(original),
       digest: imageDigestOf(original),
       isOneShot: runsOnce(tx, original),
+      hasSafeDefaults: original.hasSafeDefaults,
     }));
     const gitSecret = tx.byName('secret', tx.byName('stack', stack)?.git?.secret ?? '');
     this.gitSecret = gitSecret && this.#reference('secret', gitSecret.id);

@@ -204,6 +204,16 @@ test('moves services, data, secrets and networks, and keeps the old copies as st
   );
 });
 
+test('a move leaves the deferred defaults to the next deploy', () => {
+  const shop = new Shop();
+  const { id } = shop.view.byName('service', 'shop_db')!;
+  shop.run((tx) => tx.patch('service', id, { hasSafeDefaults: undefined }));
+  shop.start();
+  shop.runControllers();
+  expect(shop.view.byName('service', 'red--shop_db')).not.toHaveProperty('hasSafeDefaults');
+  expect(shop.view.byName('service', 'red--shop_web')?.hasSafeDefaults).toBe(true);
+});
+
 test('a deploy under the old name does not start on the outdated data', () => {
   const shop = new Shop();
   shop.start();

@@ -75,7 +75,7 @@ function assertNamesFree(tx: ReadTx, { stack, definition }: Restore): void {
 /** Creates or replaces a service without a rollback target, and without running its migrations again. */
 export function applyService(
   tx: WriteTx,
-  { spec, digest, isOneShot }: StackDefinition['services'][number],
+  { spec, digest, isOneShot, hasSafeDefaults }: StackDefinition['services'][number],
   env: ControlEnv,
 ): StackChange {
   const existing = tx.byName('service', spec.name);
@@ -93,6 +93,8 @@ export function applyService(
     preStart: undefined,
     // It is not known which of the restrictions the restored file has.
     declaredRestrictions: undefined,
+    // Only a deploy applies the deferred defaults, because only its plan names them. Nothing lifts them.
+    hasSafeDefaults: existing?.hasSafeDefaults ?? hasSafeDefaults,
     updateStatus: undefined,
     previousSpec: undefined,
     previousSpecVersion: undefined,

@@ -79,6 +79,7 @@ export function savedDefinition(
         spec: withReferences(spec, (_kind, { id }) => nameOf(id)),
         digest: imageDigestOf(service, spec),
         isOneShot: runsOnce(saved, service),
+        hasSafeDefaults: service.hasSafeDefaults,
       }),
     ),
     networks: usedIds.flatMap((id) => saved.get('network', id)?.spec ?? []),

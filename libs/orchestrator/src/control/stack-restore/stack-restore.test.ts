@@ -183,6 +183,30 @@ test('replaces the data while no task runs, and starts the saved revision withou
   expect(isGitSyncPaused(shop.view, 'shop')).toBe(false);
 });
 
+test.each([
+  ['a removed service from an old backup', 'shop_worker1', undefined, undefined, undefined],
+  ['a removed service from a new backup', 'shop_worker1', true, undefined, true],
+  ['an old service from an old backup', 'shop_db', undefined, undefined, undefined],
+  ['an old service from a new backup', 'shop_db', true, undefined, true],
+  ['a deployed service from an old backup', 'shop_db', undefined, true, true],
+] as const)('the safe defaults after the restore of %s', (_title, name, saved, current, expected) => {
+  const shop = new Shop();
+  const record = (hasSafeDefaults: true | undefined): unknown =>
+    shop.run((tx) => tx.list('service').map(({ id }) => tx.patch('service', id, { hasSafeDefaults })));
+  shop.release(1);
+  record(saved);
+  const store = new Store();
+  store.restore(shop.store.snapshot());
+  shop.release(2);
+  record(current);
+  expect(shop.view.byName('service', 'shop_worker1')).toBeUndefined();
+
+  shop.start({ saved: store.view() });
+  shop.runControllers();
+  expect(shop.running()).toEqual(VERSION_1);
+  expect(shop.view.byName('service', name)?.hasSafeDefaults).toBe(expected);
+});
+
 test('a copy stays in quarantine through deploys, until a user lifts it', () => {
   const shop = new Shop();
   expect(shop.start({ as: 'copy' }).warnings.join()).toContain('swarm stack unquarantine copy');
