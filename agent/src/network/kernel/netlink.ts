@@ -200,7 +200,7 @@ export function enableHairpin(name: string, isIsolated = false): NetlinkRequest 
       text(IFLA_INFO.slaveKind, 'bridge'),
       nested(IFLA_INFO.slaveData, [
         uint8(IFLA_BRPORT_HAIRPIN, 1),
-        ...(isIsolated ? [uint8(IFLA_BRPORT_ISOLATED, 1)] : []),
+        uint8(IFLA_BRPORT_ISOLATED, Number(isIsolated)),
       ]),
     ]),
   ]);

@@ -38,7 +38,7 @@ const tables = new NftTables('skep', {
   },
 });
 const [plan, cache, differences] = [plannerOfInputs(), new KernelCache(new Map()), [] as string[]];
-const histories = fc.sample(randomHistory, { seed: 1, numRuns: 5 });
+const histories = [1, 2].flatMap((seed) => fc.sample(randomHistory, { seed, numRuns: 5 }));
 for (const [step, { cluster, ...rest }] of histories.flat().entries()) {
   // Encrypted networks and links need a tunnel.
   const peers = cluster?.peers.map(({ hasEncryptedLinks: _links, ...peer }) => peer) ?? [];
