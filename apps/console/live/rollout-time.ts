@@ -1,5 +1,6 @@
 import type { PlanAction } from '@skep/contract';
 import { effectiveUpdateConfig } from '@skep/model/defaults';
+import { isJobMode } from '@skep/model/service-revisions';
 
 import type { ServiceRow } from './rows.ts';
 
@@ -31,9 +32,7 @@ export function minPlanMs(
   const times = actions.map(({ kind, id, changes, tasksRestarted }) => {
     const spec = kind === 'service' ? services.find((service) => service.id === id)?.spec : undefined;
     const isKnown =
-      spec !== undefined &&
-      !spec.mode.type.endsWith('-job') &&
-      !changes.some(({ path }) => /^update\b/.test(path));
+      spec !== undefined && !isJobMode(spec.mode) && !changes.some(({ path }) => /^update\b/.test(path));
     return isKnown ? minRolloutMs(tasksRestarted, effectiveUpdateConfig(spec.update)) : 0;
   });
   return Math.max(0, ...times);

@@ -4,6 +4,7 @@ import { PLAIN_LIMITS, NetworkSpec, ObjectName, ServiceSpec, parseConstraint } f
 
 import { ownValue, withLineFeeds } from '@skep/kernel';
 import { Budget } from '@skep/kernel/budget';
+import { UNCHANGED } from '@skep/model/unchanged';
 import { buildsOf, type StackBuild } from './builds/builds.ts';
 import { builtImagesOf, builtNamesOf } from './builds/built-images.ts';
 import { imageOf, isImageName } from './builds/image-name.ts';
@@ -22,7 +23,7 @@ import { ComposeLoader } from './files/compose-loader.ts';
 import { withActiveProfiles } from './files/profiles.ts';
 import { parseSopsValue } from './files/sops-file.ts';
 import { StackFiles } from './files/stack-files.ts';
-import { UNCHANGED, toStoredText, type StoredText } from './files/stored-text.ts';
+import { toStoredText, type StoredText } from './files/stored-text.ts';
 import { withSettingLabels } from './settings/nested-settings.ts';
 import { composeFile, type ComposeFile, type ComposeService } from './shape/compose-file.ts';
 import { BundledFiles, deployedFilesOf } from './specs/bundled-files.ts';

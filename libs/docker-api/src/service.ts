@@ -3,6 +3,7 @@ import {
   STACK_LABEL,
   routesOf,
   isRunSkipped,
+  isJobMode,
   type Service,
   type ServiceMode,
   type ServiceSpec,
@@ -169,7 +170,7 @@ function withClientDefaults(spec: ServiceSpec): ServiceSpec {
 
 /** `status` is given for lists with `status=true` only. */
 export function serviceToDocker(service: Service, status?: DockerServiceStatus): DockerService {
-  const isJob = service.spec.mode.type === 'replicated-job' || service.spec.mode.type === 'global-job';
+  const isJob = isJobMode(service.spec.mode);
   return compact<DockerService>({
     ID: service.id,
     ...metaToDocker(service),

@@ -323,6 +323,7 @@ export {
 export {
   isRunSkipped,
   isSuspended,
+  isJobMode,
   mayRunOnce,
   isUpdating,
   isRollbackRollout,

@@ -78,10 +78,12 @@ export const isUpdateUnfinished = (service: Updated): boolean =>
 export const isRollbackRollout = ({ updateStatus }: Updated): boolean =>
   updateStatus?.state.startsWith('rollback') === true || updateStatus?.isRevisionRollback === true;
 
+export const isJobMode = ({ type }: Pick<ServiceSpec['mode'], 'type'>): boolean =>
+  type === 'replicated-job' || type === 'global-job';
+
 /** Whether a service can run once and then stay completed: it has no schedule, and no restart after exit code 0. */
 export const mayRunOnce = ({ spec, schedule }: Pick<Service, 'spec' | 'schedule'>): boolean =>
-  schedule === undefined &&
-  (spec.mode.type.endsWith('-job') || (spec.task.restart?.condition ?? 'any') !== 'any');
+  schedule === undefined && (isJobMode(spec.mode) || (spec.task.restart?.condition ?? 'any') !== 'any');
 
 /** Whether a rollback restored the current spec without running it. The service has no task, and counts as completed. */
 export const isRunSkipped = (

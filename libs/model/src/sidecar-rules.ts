@@ -1,6 +1,7 @@
 // The rules for sidecars that the Compose parser and the managers share.
 import { hasAutoscaleLabels } from './autoscale-labels.ts';
 import { routesOf } from './route-labels.ts';
+import { isJobMode } from './service-revisions.ts';
 import type { ServiceSpec } from './service.ts';
 import { sidecarTargetOf } from './sidecar.ts';
 
@@ -63,7 +64,7 @@ export function targetProblemOf(sidecar: ServiceSpec, target: ServiceSpec): stri
   if (target.task.networks?.some((network) => network.target === 'host') === true) {
     return 'the target is on the host network; use network_mode: host for both';
   }
-  if ([sidecar, target].some(({ mode }) => mode.type.endsWith('-job'))) {
+  if ([sidecar, target].some(({ mode }) => isJobMode(mode))) {
     return 'a job cannot share a network namespace; use the mode replicated or global';
   }
   return sidecar.mode.type === target.mode.type

@@ -1,6 +1,6 @@
 import { completionsOf } from '@skep/model/job-completions';
 import { runsInProgress } from '@skep/model/schedule-labels';
-import { isRunSkipped, isSuspended } from '@skep/model/service-revisions';
+import { isRunSkipped, isSuspended, isJobMode } from '@skep/model/service-revisions';
 
 import { activeStageOf, liveReplicasOf, liveTasksOf } from '@skep/model/staged-update';
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
@@ -332,7 +332,7 @@ function stateOf(service: ServiceFacts, facts: SlotCounts, updated: number, nowM
   if (preStart !== undefined) {
     return preStart;
   }
-  if (service.spec.mode.type.endsWith('-job')) {
+  if (isJobMode(service.spec.mode)) {
     const state = dependencyState(service, facts) ?? jobState(facts);
     return service.schedule === undefined ? state : scheduleState(service.schedule, state, nowMs);
   }
@@ -378,7 +378,7 @@ function stoppedSummary({ spec, stopped }: ServiceFacts, tasks: readonly TaskFac
     culprit: undefined,
     loop: undefined,
     unplaced: 0,
-    isJob: spec.mode.type.endsWith('-job'),
+    isJob: isJobMode(spec.mode),
     stack: stackOf(spec.labels),
   };
 }
@@ -426,7 +426,7 @@ function summariseLive(
 ): ServiceSummary {
   const all = slotsOf(tasks.filter((task) => isOfCurrentRun(service, task)));
   const slots = all.filter((slot) => slot.current !== undefined);
-  const isJob = service.spec.mode.type.endsWith('-job');
+  const isJob = isJobMode(service.spec.mode);
   const desired = desiredCount(service, all);
   const nodeOfTask = (task: TaskFacts | undefined) =>
     task?.nodeId === undefined ? undefined : nodeOf(task.nodeId);

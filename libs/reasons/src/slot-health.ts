@@ -1,5 +1,6 @@
 import { ALLOCATION_REASONS } from '@skep/model/allocation-reasons';
 import { crashLoopOf } from '@skep/model/crash-loop';
+import { isJobMode } from '@skep/model/service-revisions';
 
 import type { ServiceFacts, TaskFacts } from './facts.ts';
 import type { Slot } from './slots.ts';
@@ -17,7 +18,7 @@ export interface CrashLoop {
 
 /** Whether exit code 0 is a success: in a job, and in a service whose restart policy does not restart after it. */
 export function mayComplete({ spec }: Pick<ServiceFacts, 'spec'>): boolean {
-  return spec.mode.type.endsWith('-job') || (spec.task.restart?.condition ?? 'any') !== 'any';
+  return isJobMode(spec.mode) || (spec.task.restart?.condition ?? 'any') !== 'any';
 }
 
 export const latestOf = (slot: Slot): TaskFacts | undefined => slot.current ?? slot.history[0];

@@ -7,13 +7,7 @@ import type { Template } from './template.ts';
 
 export { earlierData } from './earlier-data.ts';
 export { DOMAIN_VARIABLE, isValidDomain, selectVariant, variantSources } from './variants.ts';
-export {
-  UNCHANGED_SECRET,
-  defaultValues,
-  defaultDataNode,
-  isGenerated,
-  missingParameters,
-} from './parameters.ts';
+export { defaultValues, defaultDataNode, isGenerated, missingParameters } from './parameters.ts';
 export { searchTemplates } from './search.ts';
 export type { TemplateParameter, Template, LocalizedText } from './template.ts';
 export { templateImages, templateVersion } from './version.ts';

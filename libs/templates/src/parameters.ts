@@ -45,9 +45,6 @@ export function defaultValues(
   return Object.fromEntries(entries);
 }
 
-/** Value of a stack variable that keeps the existing secret. */
-export const UNCHANGED_SECRET = '<unchanged>';
-
 interface CandidateNode {
   readonly spec: { readonly role: string; readonly availability: string };
   readonly status: { readonly state: string };

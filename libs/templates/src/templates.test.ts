@@ -1,9 +1,8 @@
 import { describe, expect, test } from 'vitest';
 
-import { UNCHANGED, parseStack, type StackSpecs } from '@skep/compose';
+import { parseStack, type StackSpecs } from '@skep/compose';
 
 import {
-  UNCHANGED_SECRET,
   TEMPLATES,
   defaultValues,
   defaultDataNode,
@@ -242,10 +241,6 @@ test('the default data node is a schedulable worker, or else a manager', () => {
   ).toBe('m');
   expect(defaultDataNode([manager, node('c', 'worker', 'active')])).toBe('c');
   expect(defaultDataNode([])).toBeUndefined();
-});
-
-test('the marker of an unchanged secret equals that of the Compose parser', () => {
-  expect(UNCHANGED_SECRET).toBe(UNCHANGED);
 });
 
 /** Returns the specs of a template deployed with its default values. */

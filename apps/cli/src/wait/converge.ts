@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { LINEARIZABLE } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
-import { blockingPreStart, isTerminalState, type StagedUpdate, type Task } from '@skep/model';
+import { blockingPreStart, isTerminalState, isJobMode, type StagedUpdate, type Task } from '@skep/model';
 
 import { activeStageOf } from '@skep/model/staged-update';
 import type { Connection } from '../connection/connection.ts';
@@ -229,8 +229,7 @@ class ServiceWaiter {
         ? { code: 'failed_precondition', message: `service ${name}: ${cause} (see "swarm why ${name}")` }
         : blockedFailure(name, blocked);
     }
-    const isBusy =
-      volume !== undefined || this.#isTimedByLeader() || (mode.type.endsWith('-job') && task === undefined);
+    const isBusy = volume !== undefined || this.#isTimedByLeader() || (isJobMode(mode) && task === undefined);
     const expiry = this.#deadline.check(convergence.text, { hasReason: task !== undefined, isBusy }, nowMs);
     if (expiry === undefined) {
       return 'waiting';

@@ -8,6 +8,7 @@ import {
   isTerminalState,
   isUpdating,
   isRunSkipped,
+  isJobMode,
   type Task,
 } from '@skep/model';
 import {
@@ -232,7 +233,7 @@ function countRunOnce(view: ServiceView, tasks: readonly Task[]): number {
 /** Finds a required slot that will not be restarted. A completed task of a job satisfies its slot. */
 function findExhaustedSlot(view: ServiceView, tasks: readonly Task[]): Task | undefined {
   const { spec, specVersion, tasks: counts } = view;
-  const isJob = spec.mode.type.endsWith('-job');
+  const isJob = isJobMode(spec.mode);
   if (spec.mode.type === 'replicated' && counts.running >= counts.desired) {
     return undefined;
   }

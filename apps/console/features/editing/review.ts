@@ -2,6 +2,7 @@ import { editCompose, type EditedCompose } from '@skep/compose/edit';
 import type { BodyOf, Plan, PlanAction, ResponseOf } from '@skep/contract';
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 import type { ServiceSpec } from '@skep/model';
+import { UNCHANGED } from '@skep/model/unchanged';
 
 import { call, type useSyncedCall } from '../../api/call.ts';
 import { diffPatch } from '../../edit/changes/patch.ts';
@@ -42,7 +43,6 @@ export interface ReviewRequest {
   readonly canReadFile: boolean;
 }
 
-const UNCHANGED = '<unchanged>';
 const hasSpecChange = ({ service, after }: ServiceEdit): boolean => !isDeepEqual(service.spec, after);
 const changesOf = (edits: readonly ServiceEdit[]) =>
   edits.filter(hasSpecChange).map(({ service, after }) => ({ before: service.spec, after }));

@@ -5,6 +5,8 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
+import { isJobMode } from '@skep/model/service-revisions';
+
 import { stackOf, type ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
@@ -47,7 +49,7 @@ export function useServiceTabs({ spec: { name, mode, task } }: ServiceRow): Appl
       ['tasks'],
       ['variables'],
       ['domains'],
-      [mode.type.endsWith('-job') ? 'schedule' : 'scaling'],
+      [isJobMode(mode) ? 'schedule' : 'scaling'],
       ...(hasData === true ? [['backups'] as const] : []),
       ['config', 'yaml'],
       ['events'],

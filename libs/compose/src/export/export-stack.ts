@@ -3,8 +3,8 @@ import { Document, visit } from 'yaml';
 import { defined, escapeControls } from '@skep/kernel';
 import { hasUnicodeSpaces } from '@skep/kernel/pasted-yaml';
 import { STACK_LABEL, type NetworkSpec, type ServiceSpec } from '@skep/model';
+import { UNCHANGED } from '@skep/model/unchanged';
 
-import { UNCHANGED } from '../files/stored-text.ts';
 import { keyInStack } from '../specs/names.ts';
 import { exportService } from './export-service.ts';
 import { withoutLabels } from './format.ts';

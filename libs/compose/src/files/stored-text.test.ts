@@ -1,8 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
+import { UNCHANGED } from '@skep/model/unchanged';
+
 import { parseStack } from '../parse-stack.ts';
-import { UNCHANGED, withoutSecrets } from './stored-text.ts';
+import { withoutSecrets } from './stored-text.ts';
 
 const WEB = 'services:\n  web:\n    image: "web:${TAG}"\n    secrets: [pw]\n';
 

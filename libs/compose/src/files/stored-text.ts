@@ -1,6 +1,7 @@
 import { Lexer, isScalar } from 'yaml';
 
 import { Budget } from '@skep/kernel/budget';
+import { UNCHANGED } from '@skep/model/unchanged';
 
 import type { Finding } from '../diagnostics/diagnostics.ts';
 import { HOME, IMPLICIT_VARIABLES } from '../text/builtin-variables.ts';
@@ -8,9 +9,6 @@ import { interpolate, type VariableNames, type Variables } from '../tree/interpo
 import { aliasTargets, valuesUnder } from '../tree/yaml-nodes.ts';
 import { YamlText } from '../tree/yaml-text.ts';
 import { LEXER_MARKERS, SCALAR_MARKER } from '../tree/yaml-tokens.ts';
-
-/** The placeholder for a secret or variable value that is not stored. It means "keep the value in the cluster". */
-export const UNCHANGED = '<unchanged>';
 
 /** The Compose file and variables in the form that may be stored and shown, with secret values redacted. */
 export interface StoredText {

@@ -1,11 +1,11 @@
 import { isLimitError } from '@skep/kernel/budget';
 import { expandTemplate, type SecretReference, type TemplateContext } from '@skep/model';
 import { secretVariableOf } from '@skep/model/secret-variables';
+import { UNCHANGED } from '@skep/model/unchanged';
 
 import type { DocumentPath, Finding } from '../diagnostics/diagnostics.ts';
 import { limitedAt } from '../diagnostics/limit-finding.ts';
 import { readEnvFile } from '../files/env-files.ts';
-import { UNCHANGED } from '../files/stored-text.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import type { EnvironmentValues } from '../shape/environment.ts';
 import { toRecord } from '../shape/scalars.ts';

@@ -7,12 +7,12 @@ import {
   type SecretReference,
 } from '@skep/model';
 import { readSetting } from '@skep/model/settings';
+import { UNCHANGED } from '@skep/model/unchanged';
 import { VAULT_LABEL } from '@skep/model/vault';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import { limitedAt } from '../diagnostics/limit-finding.ts';
 import { pathFrom } from '../files/stack-files.ts';
-import { UNCHANGED } from '../files/stored-text.ts';
 import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
 import { toRecord } from '../shape/scalars.ts';
 import type { BundledFile } from './bundled-files.ts';

@@ -19,7 +19,7 @@ test.each<[string, Partial<ServiceSpec>]>([
   const spec = aSpec('web', changes);
   const { id } = store.run((tx) => createService(tx, aSpec('web'), store));
   expect(store.errorOf((tx) => updateService(tx, { service: id, spec }))).toContain(name);
-  store.run((tx) => updateService(tx, { service: id, spec, isRollback: true }));
+  store.run((tx) => updateService(tx, { service: id, spec, origin: 'rollback' }));
   store.run((tx) => scaleService(tx, { service: id, replicas: 5 }));
   store.run((tx) => updateService(tx, { service: id, spec: aSpec('web') }));
   expect(store.run((tx) => rollbackService(tx, { service: id })).spec).toMatchObject(changes);

@@ -1,4 +1,4 @@
-import type { Node } from '@skep/model';
+import { isJobMode, type Node } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { matchesPlacement } from '../nodes/node-fitness.ts';
@@ -25,8 +25,7 @@ export function exclusionWarnings(tx: ReadTx, before: Node, after: Node): string
       const outcome = hasOtherNode
         ? `its tasks leave ${name} when they have been replaced`
         : `no other node matches, so its tasks stay on ${name} and cannot restart`;
-      const isJob = mode.type === 'replicated-job' || mode.type === 'global-job';
-      return `${name} no longer satisfies the constraints of service ${service} (${constraints}); ${isJob ? 'its running tasks finish there' : outcome}`;
+      return `${name} no longer satisfies the constraints of service ${service} (${constraints}); ${isJobMode(mode) ? 'its running tasks finish there' : outcome}`;
     })
     .sort();
 }

@@ -1,4 +1,4 @@
-import { isSidecar, type ServiceSpec } from '@skep/model';
+import { isSidecar, isJobMode, type ServiceSpec } from '@skep/model';
 import { parseAutoscale } from '@skep/model/autoscale-labels';
 import { READINESS_COMMAND_LABEL, READINESS_LABELS, readinessCheckOf } from '@skep/model/readiness-check';
 import type { ReadTx } from '@skep/store';
@@ -27,7 +27,7 @@ function problemOf(spec: ServiceSpec): string | undefined {
   if (check === undefined) {
     return `the readiness check has no command; set ${READINESS_COMMAND_LABEL}, or remove the labels skep.readiness.*`;
   }
-  if (spec.mode.type.endsWith('-job')) {
+  if (isJobMode(spec.mode)) {
     return 'a job cannot have a readiness check, because its exit code is its result; remove the label';
   }
   if (isSidecar(spec)) {

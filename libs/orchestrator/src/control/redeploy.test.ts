@@ -127,7 +127,7 @@ test('a rollback to a revision records the digest, and other changes do not', ()
   store.run((tx) => scaleService(tx, { service: 'web', replicas: 2 }));
   store.run((tx) => rollbackService(tx, { service: 'web' }));
   expect(current().redeploy).toBeUndefined();
-  store.run((tx) => updateService(tx, { service: 'web', spec: specOf('app:1@a'), isRollback: true }));
+  store.run((tx) => updateService(tx, { service: 'web', spec: specOf('app:1@a'), origin: 'rollback' }));
   expect(current().redeploy).toEqual({ rolledBackDigests: ['b'] });
 });
 

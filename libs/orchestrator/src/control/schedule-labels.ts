@@ -2,6 +2,7 @@ import { defined, isDeepEqual } from '@skep/kernel';
 import {
   SCHEDULE_LABELS,
   splitCronZone,
+  isJobMode,
   type JobRun,
   type ScheduleState,
   type Service,
@@ -40,7 +41,7 @@ export function assertSchedule(tx: ReadTx, spec: ServiceSpec, before: Service | 
   if (problem !== undefined) {
     throw invalidField(`labels.${problem.label}`, problem.message);
   }
-  if (hasSchedule && !spec.mode.type.endsWith('-job')) {
+  if (hasSchedule && !isJobMode(spec.mode)) {
     throw invalidField(
       'mode',
       `a ${spec.mode.type} service cannot have a schedule; create it with the mode replicated-job or global-job`,

@@ -2,6 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import {
   isAheadOfClock,
   runsInProgress,
+  isJobMode,
   type JobRun,
   type ScheduleSettings,
   type ScheduleState,
@@ -22,7 +23,7 @@ const NEXT_TICKS_SHOWN = 5;
 /** @throws SwarmError `failed_precondition` if the service is not a scheduled job. */
 function requireSchedule({ spec, schedule }: Service): ScheduleState {
   if (schedule === undefined) {
-    const remedy = spec.mode.type.endsWith('-job')
+    const remedy = isJobMode(spec.mode)
       ? `add one with "swarm service update --schedule CRON ${spec.name}"`
       : 'only a job can have one';
     throw new SwarmError('failed_precondition', `service ${spec.name} has no schedule; ${remedy}`);

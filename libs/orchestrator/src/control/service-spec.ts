@@ -9,6 +9,7 @@ import {
   parseConstraints,
   retainedSpecs,
   volumeDriverProblem,
+  isJobMode,
   type NetworkAttachmentConfig,
   type PortConfig,
   type Service,
@@ -189,7 +190,7 @@ function assertLogDriver({ logDriver }: TaskSpec): void {
 }
 
 function assertMode(spec: ServiceSpec): void {
-  const isJob = spec.mode.type === 'replicated-job' || spec.mode.type === 'global-job';
+  const isJob = isJobMode(spec.mode);
   if (isJob && spec.update !== undefined) {
     throw invalidField('update', 'update config is not allowed for job-mode services');
   }

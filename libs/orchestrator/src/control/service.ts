@@ -1,7 +1,6 @@
-import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 import {
   FILE_DIGEST_LABEL,
-  isSameSpec,
   isUpdatePaused,
   isUpdating,
   isUpdateUnfinished,
@@ -9,6 +8,7 @@ import {
   retainedSpecs,
   rollbackTarget,
   blockingPreStart,
+  isJobMode,
   type Service,
   type ServiceSpec,
   type UpdateStatus,
@@ -20,7 +20,7 @@ import { newRun, runAfterChange, keepMigratedImage, specForRetry } from '../pre-
 import { withDefaultLimits } from '../quota/default-limits.ts';
 import { admissionNotes } from '../quota/notes.ts';
 import { reservedSpecOf } from '../quota/usage.ts';
-import { declareRestrictions, keepRestrictions, restrictedRollback } from '../routes/restrictions.ts';
+import { declareRestrictions, restrictedRollback } from '../routes/restrictions.ts';
 import { wakeFields } from '../sleep/sleep-groups.ts';
 import { withStage, withSwitchBack } from '../staged/start-stage.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
@@ -48,6 +48,13 @@ import {
 } from './service-traffic.ts';
 import { assertSidecarNotScaled, assertSidecarRelations } from './sidecar-checks.ts';
 import { assertStaysInStack, stoppedField } from './stopped-service.ts';
+import {
+  isDeployOf,
+  isRollbackOrigin,
+  isStackOrigin,
+  restrictionsAfter,
+  type UpdateOrigin,
+} from './update-origin.ts';
 
 /**
  * Creates a service. Networks, secrets and configs may be referenced by name. The control loops then allocate its
@@ -74,7 +81,7 @@ export function createService(
     specVersion,
     hasSafeDefaults: true,
     ...newRun({ spec, specVersion }),
-    ...(isJob(spec) ? { jobIteration: 0 } : {}),
+    ...(isJobMode(spec.mode) ? { jobIteration: 0 } : {}),
     ...scheduleField(tx, spec),
     ...stoppedField(tx, spec),
     ...(isInQuarantinedStack(tx, spec) ? { isQuarantined: true } : {}),
@@ -88,27 +95,16 @@ export function createService(
   return created;
 }
 
-const isJob = (spec: ServiceSpec): boolean =>
-  spec.mode.type === 'replicated-job' || spec.mode.type === 'global-job';
-
 export interface UpdateServiceInput {
   /** ID, name or ID prefix. */
   readonly service: string;
   readonly spec: ServiceSpec;
   /** The version that the client last read. If absent, the update is unconditional. */
   readonly version?: number | undefined;
-  /** The client did not derive `spec` from the current one, so a restriction that it lacks may stay. */
-  readonly isDeclarative?: boolean | undefined;
-  /** See `DomainCheck`. The stack has also decided about the restrictions. */
-  readonly isStackDeploy?: boolean;
-  /** `spec` is an earlier revision. Except in a stack deploy, the current image then counts as rolled back. */
-  readonly isRollback?: boolean | undefined;
+  /** If absent, the cluster changes the spec on its own, as for a new image or a rotated secret. */
+  readonly origin?: UpdateOrigin | undefined;
   /** The replica count of `spec` is a manual scale. Otherwise an autoscaled service keeps its count. */
   readonly isScale?: boolean | undefined;
-  /** The change only restarts the tasks, so `pre_start` steps that have succeeded do not run again. */
-  readonly isRestart?: boolean;
-  /** A user has submitted `spec`. Unless it only scales the service, the deferred defaults take effect. */
-  readonly isDeploy?: boolean | undefined;
 }
 
 /**
@@ -118,35 +114,33 @@ export interface UpdateServiceInput {
  * @throws SwarmError `not_found`, `version_conflict` "update out of sequence", `unimplemented` for a new name or mode
  * (as in Swarm), and the errors of {@link createService}.
  */
-export function updateService(tx: WriteTx, given: UpdateServiceInput): Service {
-  const stored = resolveService(tx, given.service);
-  const { spec: restricted, declaredRestrictions } = restrictionsAfter(stored, given);
-  const [service, input] = [
-    { ...stored, declaredRestrictions },
-    { ...given, spec: restricted },
-  ];
+export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
+  const { origin } = input;
+  const [isStackDeploy, isRollback] = [isStackOrigin(origin), isRollbackOrigin(origin)];
+  const stored = resolveService(tx, input.service);
+  const { spec: requested, declaredRestrictions } = restrictionsAfter(stored, input.spec, origin);
+  const service = { ...stored, declaredRestrictions };
   assertVersion(service, input.version);
-  if (service.spec.mode.type !== input.spec.mode.type) {
+  if (service.spec.mode.type !== requested.mode.type) {
     throw new SwarmError('unimplemented', 'service mode change is not allowed');
   }
-  if (service.spec.name !== input.spec.name) {
+  if (service.spec.name !== requested.name) {
     throw new SwarmError('unimplemented', 'renaming services is not supported');
   }
-  assertDomainsFree(tx, input.spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
-  freeRetainedPorts(tx, input.spec);
+  assertDomainsFree(tx, requested, { ownId: service.id, isStackDeploy });
+  freeRetainedPorts(tx, requested);
   const withCount = input.isScale === true ? withManualReplicas : withAutoscaledReplicas;
-  const limited = input.isRollback === true ? input.spec : withDefaultLimits(tx, input.spec, service.spec);
-  const spec = withCount(resolveServiceSpec(tx, limited, service.id, input.isRollback), service.spec);
-  assertAccessLists(tx, spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
-  const isRollback = input.isRollback === true;
-  const record = isRollback && input.isStackDeploy !== true ? rollbackRecord(tx, service, spec) : {};
+  const limited = isRollback ? requested : withDefaultLimits(tx, requested, service.spec);
+  const spec = withCount(resolveServiceSpec(tx, limited, service.id, isRollback), service.spec);
+  assertAccessLists(tx, spec, { ownId: service.id, isStackDeploy });
+  const record = origin === 'rollback' ? rollbackRecord(tx, service, spec) : {};
   if (isRollback) {
     admissionNotes(tx).isRollback = true;
   } else {
     assertTargetsListen(tx, service, spec);
   }
-  const defaults = defaultsField(service, spec, input);
-  if (defaults.hasSafeDefaults === true && input.isStackDeploy !== true) {
+  const isDeploy = isDeployOf(service.spec, spec, origin);
+  if (isDeploy && !isStackDeploy) {
     assertNoBypass(tx, spec);
   }
   const updated = replaceSpec(
@@ -154,45 +148,16 @@ export function updateService(tx: WriteTx, given: UpdateServiceInput): Service {
     {
       ...withTrafficFields(tx, service, spec, isRollback),
       ...record,
-      ...defaults,
+      ...(isDeploy ? { hasSafeDefaults: true } : {}),
     },
     isRollback ? spec : specForRetry(service, spec),
-    input,
+    origin,
   );
-  if (input.isStackDeploy !== true) {
+  if (!isStackDeploy) {
     assertSidecarRelations(tx, updated);
-    assertSidecarNotScaled(tx, isRollback ? spec : input.spec, service.spec);
+    assertSidecarNotScaled(tx, isRollback ? spec : requested, service.spec);
   }
-  return isRollback && input.isStackDeploy !== true && isMigration(tx, updated)
-    ? skipRun(tx, updated, service)
-    : updated;
-}
-
-function defaultsField(
-  { spec: current }: Service,
-  spec: ServiceSpec,
-  { isDeploy }: UpdateServiceInput,
-): Pick<Service, 'hasSafeDefaults'> {
-  const isScale = (): boolean =>
-    !isDeepEqual(spec.mode, current.mode) && isSameSpec({ ...spec, mode: current.mode }, current);
-  return isDeploy === true && !isScale() ? { hasSafeDefaults: true } : {};
-}
-
-function restrictionsAfter(
-  service: Service,
-  input: UpdateServiceInput,
-): Pick<Service, 'spec' | 'declaredRestrictions'> {
-  const { spec } = input;
-  const { declaredRestrictions } = service;
-  if (input.isRollback === true && input.isStackDeploy !== true) {
-    return restrictedRollback(service, spec);
-  }
-  return input.isDeclarative === true
-    ? {
-        spec: keepRestrictions(service, spec, 'client'),
-        declaredRestrictions: declareRestrictions(declaredRestrictions, 'client', spec),
-      }
-    : { spec, declaredRestrictions };
+  return origin === 'rollback' && isMigration(tx, updated) ? skipRun(tx, updated, service) : updated;
 }
 
 export function startedStatus(startedAtMs: number, isRollback: boolean): UpdateStatus {
@@ -201,24 +166,33 @@ export function startedStatus(startedAtMs: number, isRollback: boolean): UpdateS
     : { state: 'updating', startedAtMs, message: 'update in progress' };
 }
 
-function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec, input: UpdateServiceInput): Service {
-  const isRollback = input.isRollback === true;
+function replaceSpec(
+  tx: WriteTx,
+  service: Service,
+  spec: ServiceSpec,
+  origin: UpdateOrigin | undefined,
+): Service {
+  const isRollback = isRollbackOrigin(origin);
   assertStaysInStack(service, spec);
   const change = specChange(service.spec, spec);
   const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
-  const isNewRun = isJob(spec) && change !== 'in-place';
+  const isNewRun = isJobMode(spec.mode) && change !== 'in-place';
   const isRollout =
-    !isJob(spec) &&
+    !isJobMode(spec.mode) &&
     (change === 'none' ? isRetryable(service) : change === 'replace' || displacesTasks(tx, service, spec));
   // An in-place change preserves a running or paused rollout.
-  const unfinished = isUpdateUnfinished(service) && !isJob(spec) ? service.updateStatus : undefined;
+  const unfinished = isUpdateUnfinished(service) && !isJobMode(spec.mode) ? service.updateStatus : undefined;
   const specVersion = isRollout || isNewRun ? nextSpecVersion(tx, service) : service.specVersion;
   const digests = (isRollout || isNewRun) && !isRollback ? digestsForRelease(tx, service, spec) : {};
   const next: Service = defined({
     ...rest,
     ...wakeFields(service, tx.nowMs),
     ...revisionFields(tx, service, { spec, specVersion }),
-    ...runAfterChange(service, { spec, specVersion, ...digests }, input),
+    ...runAfterChange(
+      service,
+      { spec, specVersion, ...digests },
+      { isRollback, isRestart: origin === 'restart' },
+    ),
     changedFrom: service.version,
     spec,
     previousSpec: service.spec,
@@ -338,7 +312,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
     specVersion,
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
-    ...(isJob(spec) ? jobFields(tx, service, spec, true) : { updateStatus }),
+    ...(isJobMode(spec.mode) ? jobFields(tx, service, spec, true) : { updateStatus }),
   });
   const restored = tx.update('service', withSwitchBack(tx, service, next));
   assertSidecarRelations(tx, restored);
@@ -383,7 +357,7 @@ export function scaleService(tx: WriteTx, input: ServiceTarget & { readonly repl
 export function restartService(tx: WriteTx, input: ServiceTarget): Service {
   const service = resolveService(tx, input.service);
   const task = { ...service.spec.task, forceUpdate: nextCount(service.spec.task.forceUpdate) };
-  const restarted = updateService(tx, { ...input, spec: { ...service.spec, task }, isRestart: true });
+  const restarted = updateService(tx, { ...input, spec: { ...service.spec, task }, origin: 'restart' });
   return keepMigratedImage(tx, service, restarted);
 }
 

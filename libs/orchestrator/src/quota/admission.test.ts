@@ -158,7 +158,7 @@ test('a rollback cannot take back quota that a successful change has released', 
   const rollBack = (tx: WriteTx): unknown => rollbackService(tx, { ...WEB, to: 'previous' });
   expect(team.try(rollBack)).toEqual(['tasks']);
   const spec = team.web.previousSpec!;
-  expect(team.try((tx) => updateService(tx, { ...WEB, spec, isRollback: true }))).toEqual(['tasks']);
+  expect(team.try((tx) => updateService(tx, { ...WEB, spec, origin: 'rollback' }))).toEqual(['tasks']);
   const admitted = (tx: WriteTx): void => {
     rollBack(tx);
     admit(tx);

@@ -1,4 +1,4 @@
-import type { Node, Service, Task } from '@skep/model';
+import { isJobMode, type Node, type Service, type Task } from '@skep/model';
 import { REBALANCE_MOVES_MAX, type RebalancePlan } from '@skep/model/rebalance';
 import type { ReadTx } from '@skep/store';
 
@@ -30,7 +30,7 @@ export function planRebalance(tx: ReadTx, options: PlanOptions = {}): RebalanceP
   for (const service of tx.list('service').toSorted((a, b) => compareText(a.spec.name, b.spec.name))) {
     const tasks = tx.tasksByService(service.id).filter((task) => isActive(task) && isAlive(task));
     // Jobs end on their own, so moving tasks away from them would be undone later.
-    for (const { nodeId = '' } of service.spec.mode.type.endsWith('-job') ? [] : tasks) {
+    for (const { nodeId = '' } of isJobMode(service.spec.mode) ? [] : tasks) {
       const info = nodes.get(nodeId);
       if (info !== undefined) {
         loads.set(info, (loads.get(info) ?? 0) + 1);

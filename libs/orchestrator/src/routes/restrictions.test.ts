@@ -28,7 +28,7 @@ class Stack extends TestStore {
   }
 
   dockerDeploy(labels: Labels): void {
-    this.run((tx) => updateService(tx, { service: 'web', spec: this.spec(labels), isDeclarative: true }));
+    this.run((tx) => updateService(tx, { service: 'web', spec: this.spec(labels), origin: 'declaration' }));
   }
 
   edit(labels: Labels, change = (spec: ServiceSpec) => spec): void {

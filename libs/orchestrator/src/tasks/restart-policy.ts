@@ -3,6 +3,7 @@ import {
   recordExit,
   crashLoopOf,
   effectiveRestartPolicy,
+  isJobMode,
   type CrashLoop,
   type Service,
   type Task,
@@ -68,9 +69,6 @@ export function decideRestart(service: Service, task: Task, context: RestartCont
   return { action: 'restart', delayMs, restarts, loop, reason: { code: 'run.crashloop', params } };
 }
 
-const isJob = ({ spec: { mode } }: Service): boolean =>
-  mode.type === 'replicated-job' || mode.type === 'global-job';
-
 /**
  * Whether a service is known to end by itself. The condition `on-failure` alone does not show that, because servers have
  * it too. A slot that has reached the default limit stays failed when the services that waited for it are removed.
@@ -78,7 +76,7 @@ const isJob = ({ spec: { mode } }: Service): boolean =>
 function runsToCompletion(service: Service, { status, spec }: Task, { isAwaited }: RestartContext): boolean {
   const hasGivenUp = status.reason?.code === 'run.maxattempts' && (spec.restart?.maxAttempts ?? 0) === 0;
   const isOneShot = service.spec.task.restart?.condition === 'on-failure';
-  return isJob(service) || (isOneShot && (hasGivenUp || isAwaited?.() === true));
+  return isJobMode(service.spec.mode) || (isOneShot && (hasGivenUp || isAwaited?.() === true));
 }
 
 function isRestartable(service: Service, policy: Policy, task: Task): boolean {
@@ -89,7 +87,7 @@ function isRestartable(service: Service, policy: Policy, task: Task): boolean {
     case 'on-failure':
       return !isDone;
     case 'any':
-      return !(isJob(service) && isDone);
+      return !(isJobMode(service.spec.mode) && isDone);
   }
 }
 

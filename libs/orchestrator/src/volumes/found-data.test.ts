@@ -172,7 +172,7 @@ test('in an upgraded service, an anonymous volume binds at once and a host path 
   expect(serviceOf().foundData).toEqual({ volumes: ['/data'], paths: [] });
   expect(deferredDefaultsOf(cluster.view, serviceOf())).toContain('localData');
   expect(isTerminalState(cluster.view.get('task', task.id)?.status.state ?? 'failed')).toBe(false);
-  cluster.change((tx) => updateService(tx, { service: 'db', spec: changed(spec), isDeploy: true }));
+  cluster.change((tx) => updateService(tx, { service: 'db', spec: changed(spec), origin: 'edit' }));
   expect(serviceOf().foundData?.paths).toEqual(['/srv/pg']);
   expect(cluster.nodesOf('db')).toEqual([node]);
 });

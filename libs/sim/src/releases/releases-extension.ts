@@ -96,7 +96,7 @@ export class ReleasesExtension implements WorldExtension {
     return random.pick<Command>([
       (tx) => rollbackService(tx, { service }),
       (tx) => rollbackService(tx, { service, to: 'previous' }),
-      (tx) => spec && updateService(tx, { service, spec, isRollback: true }),
+      (tx) => spec && updateService(tx, { service, spec, origin: 'rollback' }),
       (tx) => rollbackService(tx, { service: migrationOf(app) }),
       (tx) => pauseRollout(tx, { service, by: 'user' }),
       (tx) => resumeRollout(tx, { service, by: 'user' }),

@@ -1,4 +1,5 @@
 import type { ServiceView } from '@skep/contract';
+import { isJobMode } from '@skep/model/service-revisions';
 
 import { activeStageOf } from '@skep/model/staged-update';
 import { formatSchedule } from '../../terminal/schedule-text.ts';
@@ -28,7 +29,7 @@ export function formatReplicas(service: ServiceView, nowMs: number): string {
   if (schedule !== undefined) {
     return `${formatCounts(service)} (${formatSchedule(schedule, nowMs)})`;
   }
-  if (!mode.type.endsWith('-job')) {
+  if (!isJobMode(mode)) {
     return (
       formatCounts(service) + (tasks.completed === undefined ? '' : ` (${String(tasks.completed)} completed)`)
     );

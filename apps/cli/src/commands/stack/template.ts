@@ -8,9 +8,9 @@ import { isCancel, password as promptPassword, text as promptText } from '@clack
 import { parseStack } from '@skep/compose';
 import { removeTreeSync } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
+import { UNCHANGED } from '@skep/model/unchanged';
 import {
   DOMAIN_VARIABLE,
-  UNCHANGED_SECRET,
   defaultValues,
   earlierData,
   isGenerated,
@@ -105,7 +105,7 @@ async function keptSecrets(
       `an earlier stack ${stack} left data in ${lockedVolumes.join(', ')}, which new passwords would not open; pass the old values with ${flags}, remove the volumes with "swarm volume rm", or choose another name`,
     );
   }
-  return keepsSecrets ? Object.fromEntries(generated.map(({ name }) => [name, UNCHANGED_SECRET])) : {};
+  return keepsSecrets ? Object.fromEntries(generated.map(({ name }) => [name, UNCHANGED])) : {};
 }
 
 /** Returns the builds of a template. Their context is empty, so that no local file is sent to a node. */

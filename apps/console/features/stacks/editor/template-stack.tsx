@@ -6,9 +6,9 @@ import { useLocale, useTranslations } from 'use-intl';
 
 import { qualifiedName } from '@skep/model/project-names';
 import { STACK_LABEL } from '@skep/model/stack-label';
+import { UNCHANGED } from '@skep/model/unchanged';
 import {
   DOMAIN_VARIABLE,
-  UNCHANGED_SECRET,
   defaultDataNode,
   defaultValues,
   earlierData,
@@ -132,7 +132,7 @@ function useTemplateVariables({ template, draft: { set }, value }: TemplateFormP
     ...(dataNode === undefined ? {} : Object.fromEntries(nodes.map(({ name }) => [name, dataNode]))),
     ...values,
     // A new password would lock an existing stack out of its data.
-    ...Object.fromEntries(kept.map(({ name }) => [name, UNCHANGED_SECRET])),
+    ...Object.fromEntries(kept.map(({ name }) => [name, UNCHANGED])),
   };
   /** Returns the draft's variables after the editor has changed `variables`. */
   const toEntered = (next: Values): Values => ({

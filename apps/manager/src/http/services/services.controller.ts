@@ -68,9 +68,8 @@ export class ServicesController {
       {
         ref: params.service,
         query,
-        isDeploy: true,
         toSpec: () => spec,
-        isDeclarative: query.declarative ?? query.version === undefined,
+        origin: (query.declarative ?? query.version === undefined) ? 'declaration' : 'edit',
         ...(registryLogin && { registryLogin }),
       },
       caller,
@@ -113,7 +112,12 @@ export class ServicesController {
     }
     const spec = await this.#specOf(service, body.revision);
     return this.services.replace(
-      { ...target, toSpec: () => spec, isRollback: true, detail: coded('toRevision', String(body.revision)) },
+      {
+        ...target,
+        toSpec: () => spec,
+        origin: 'rollback',
+        detail: coded('toRevision', String(body.revision)),
+      },
       caller,
     );
   }

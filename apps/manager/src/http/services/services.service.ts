@@ -41,6 +41,7 @@ import {
   rollbackService,
   scaleService,
   updateService,
+  type UpdateServiceInput,
 } from '@skep/orchestrator/control/service';
 import { assertNoSidecars } from '@skep/orchestrator/control/sidecar-checks';
 import { type Reader } from '@skep/reasons';
@@ -139,40 +140,35 @@ export class ServicesService {
     change: Target & {
       readonly toSpec: (spec: ServiceSpec) => ServiceSpec;
       readonly detail?: AuditDetail;
-      readonly isRollback?: boolean;
-      /** The user wrote the spec. */
-      readonly isDeploy?: boolean;
-      readonly isDeclarative?: boolean;
+      readonly origin?: UpdateServiceInput['origin'];
       /** If absent, the service keeps its credentials. */
       readonly registryLogin?: RegistryCredentials;
     },
     caller: Caller,
   ): Promise<Changed> {
+    const isRollback = change.origin === 'rollback';
     const detail = change.registryLogin === undefined ? change.detail : coded('login');
     await this.pins.settle(
       [this.controlPlane.view((tx) => change.toSpec(resolveService(tx, change.ref).spec))],
       caller,
       change.registryLogin,
     );
-    const command = defined<Command>({ ...(change.isRollback === true ? ROLLBACK : UPDATE), detail });
+    const command = defined<Command>({ ...(isRollback ? ROLLBACK : UPDATE), detail });
     return this.#change(command, caller, (tx) => {
       const before = resolveService(tx, change.ref);
       const written = change.toSpec(before.spec);
-      const hasDigest = change.isRollback === true && imageDigestOf(before, written) !== undefined;
+      const hasDigest = isRollback && imageDigestOf(before, written) !== undefined;
       const spec = hasDigest ? written : this.pins.pinned(tx, written, before.spec);
       this.pins.provenance.attest(tx, spec);
       const after = updateService(tx, {
         service: before.id,
         spec,
         version: change.query.version,
-        isDeclarative: change.isDeclarative,
-        isRollback: change.isRollback,
+        origin: change.origin,
         isScale: change.query.scale,
-        isDeploy: change.isDeploy,
       });
       this.#setCredentials(tx, after, change.registryLogin);
-      const warnings =
-        change.isRollback === true ? [] : ignoredReplicasWarnings(spec, before.spec, after.spec);
+      const warnings = isRollback ? [] : ignoredReplicasWarnings(spec, before.spec, after.spec);
       return { before, after, warnings: [...warnings, ...keptRestrictionWarnings(spec, after.spec)] };
     });
   }
@@ -190,7 +186,7 @@ export class ServicesService {
         qualifyServiceSpec(completeState(tx), projectOf(tx, spec.name), patched),
       );
     };
-    return this.replace({ ref: change.ref, query: change.query, toSpec, isDeploy: true }, caller);
+    return this.replace({ ref: change.ref, query: change.query, toSpec, origin: 'edit' }, caller);
   }
 
   async scale(change: Target & { readonly replicas: number }, caller: Caller): Promise<Changed> {

@@ -111,7 +111,7 @@ test.each<[string, (tx: WriteTx) => unknown, string]>([
   ['a rollback', (tx) => rollbackService(tx, WEB), 'v1 v1'],
   [
     'a rollback to a revision',
-    (tx) => updateService(tx, { ...WEB, spec: release('v1', ['a']), isRollback: true }),
+    (tx) => updateService(tx, { ...WEB, spec: release('v1', ['a']), origin: 'rollback' }),
     'v1 v1',
   ],
 ])('%s runs no step', (_name, command, images) => {

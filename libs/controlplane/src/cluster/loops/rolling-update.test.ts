@@ -183,7 +183,7 @@ describe('rolling updates', () => {
       const labelNow = () =>
         serviceSummary(cluster.store.view(), service(cluster, id)!, cluster.nowMs).state.label;
       const spec = withImage(service(cluster, id)!.spec, name);
-      cluster.run((tx) => updateService(tx, { service: id, spec, isRollback: true }));
+      cluster.run((tx) => updateService(tx, { service: id, spec, origin: 'rollback' }));
       expect(labelNow()).toBe('service.rollingBack');
       cluster.until(() => service(cluster, id)?.updateStatus?.state === state);
       expect(service(cluster, id)?.updateStatus?.message).toMatch(message);

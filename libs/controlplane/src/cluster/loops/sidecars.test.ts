@@ -149,7 +149,7 @@ test('new constraints on both services move them', () => {
   const { cluster, app, expectPairs } = start(target('n1'), on('n1'));
   cluster.run((tx) =>
     [sidecar(on('n2')), target('n2')].map((spec) =>
-      updateService(tx, { service: spec.name, spec, isStackDeploy: true }),
+      updateService(tx, { service: spec.name, spec, origin: 'stack-deploy' }),
     ),
   );
   expectPairs(2);

@@ -43,7 +43,7 @@ test('a scale, a restart and a rollback leave the defaults deferred', async () =
   await cluster.change((tx) => scaleService(tx, { service, replicas: 2 }));
   await cluster.change((tx) => restartService(tx, { service }));
   const spec = { ...cluster.service('web').spec, mode: { type: 'replicated', replicas: 3 } } as const;
-  await cluster.change((tx) => updateService(tx, { service, spec, isDeploy: true }));
+  await cluster.change((tx) => updateService(tx, { service, spec, origin: 'edit' }));
   await cluster.request({ revision: 1 });
   expect(cluster.service('web').spec.task.container.image).toBe('web:1');
   expect(cluster.service('web').hasSafeDefaults).toBeUndefined();

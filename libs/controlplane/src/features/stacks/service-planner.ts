@@ -85,7 +85,7 @@ export class ServicePlanner<C extends Requester> {
       return this.#ports.images.review([request.spec], caller);
     }
     const { spec } = this.#ports.view((tx) => resolveService(tx, request.service));
-    await this.#ports.images.volumes.prepare([spec], 'plan');
+    await this.#ports.images.volumes.prepare([spec]);
     return new Map();
   }
 
@@ -102,7 +102,7 @@ export class ServicePlanner<C extends Requester> {
     }
     const before = resolveService(tx, request.service);
     const spec = this.#ports.images.pinned(tx, request.spec, before.spec);
-    return { before, after: updateService(tx, { service: before.id, spec, isDeploy: true }) };
+    return { before, after: updateService(tx, { service: before.id, spec, origin: 'edit' }) };
   }
 }
 

@@ -52,7 +52,7 @@ interface ImageResolver<C> {
   ofStack(tx: WriteTx, specs: readonly ServiceSpec[]): ReadonlyMap<string, string>;
   outdatedBuild(tx: ReadTx, spec: ServiceSpec): FieldProblem[];
   readonly volumes: {
-    prepare(specs: readonly ServiceSpec[], purpose: 'plan'): Promise<void>;
+    prepare(specs: readonly ServiceSpec[]): Promise<void>;
     problems(tx: ReadTx, updates: readonly ServiceUpdate[]): VolumeProblems;
   };
 }

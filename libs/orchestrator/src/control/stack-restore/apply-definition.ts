@@ -85,8 +85,7 @@ export function applyService(
       : updateService(tx, {
           service: existing.id,
           spec: keepRestrictions(existing, spec, 'rollback'),
-          isStackDeploy: true,
-          isRollback: true,
+          origin: 'stack-rollback',
         });
   // The data has the migrations of this revision, and of no later one.
   const service = tx.patch('service', id, {

@@ -1,12 +1,10 @@
 import { isDataOfStack } from '@skep/model/stack-data';
+import { UNCHANGED } from '@skep/model/unchanged';
 import { VAULT_LABEL } from '@skep/model/vault';
 import type { ReadTx } from '@skep/store';
 
 import { originalNameOf } from '../payload-versions.ts';
 import { objectsOfStack } from './stack-prune.ts';
-
-/** What a stored stack has in place of a variable that is the content of a secret. */
-const SECRET_VALUE = '<unchanged>';
 
 /**
  * Returns the IDs of the secrets that the removal of a stack keeps. A template generates its passwords and keys into
@@ -17,7 +15,7 @@ export function secretsKeptWithData(tx: ReadTx, name: string): Set<string> {
   const { services, secrets } = objectsOfStack(tx, name);
   // Without a stack and services, an earlier removal has left the secrets.
   const mayBeGenerated =
-    stack === undefined ? services.length === 0 : Object.values(stack.variables ?? {}).includes(SECRET_VALUE);
+    stack === undefined ? services.length === 0 : Object.values(stack.variables ?? {}).includes(UNCHANGED);
   const isNeeded =
     mayBeGenerated &&
     tx.get('preview', name) === undefined &&

@@ -5,6 +5,7 @@ import {
   canonicalSpec,
   effectiveRestartPolicy,
   isSameSpec,
+  isJobMode,
   type Service,
   type ServiceSpec,
   type GoodStackRevision,
@@ -113,7 +114,7 @@ function rollBack(
 function restoresOneShot(tx: WriteTx, spec: ServiceSpec, rollback: StackRollback): boolean {
   const existing = tx.byName('service', spec.name);
   return (
-    spec.mode.type.endsWith('-job') ||
+    isJobMode(spec.mode) ||
     rollback.specs.some((other) => waitsForCompletion(other, spec.name)) ||
     (rollback.served.get(spec.name)?.isOneShot ?? (existing !== undefined && runsOnce(tx, existing)))
   );
@@ -209,9 +210,7 @@ function changeService(
     updateService(tx, {
       service: existing.id,
       spec: target,
-      isStackDeploy: true,
-      isRollback,
-      isDeploy: !isRollback,
+      origin: isRollback ? 'stack-rollback' : 'stack-deploy',
     });
     return 'update';
   }
