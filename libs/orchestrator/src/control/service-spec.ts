@@ -190,15 +190,8 @@ function assertLogDriver({ logDriver }: TaskSpec): void {
 }
 
 function assertMode(spec: ServiceSpec): void {
-  const isJob = isJobMode(spec.mode);
-  if (isJob && spec.update !== undefined) {
+  if (isJobMode(spec.mode) && spec.update !== undefined) {
     throw invalidField('update', 'update config is not allowed for job-mode services');
-  }
-  if (isJob && spec.task.restart?.condition === 'any') {
-    throw invalidField(
-      'task.restart.condition',
-      "restart condition 'any' is not allowed for job-mode services",
-    );
   }
 }
 

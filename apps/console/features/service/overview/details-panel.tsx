@@ -19,6 +19,7 @@ export function DetailsPanel({ service, summary }: DetailsPanelProps) {
   const duration = useDuration();
   const { spec } = service;
   const { resources, restart, placement } = spec.task;
+  const condition = restart?.condition ?? 'any';
   // The strategy is on the Settings tab. Its parser would enlarge the page's initial scripts.
   const isRolling = (spec.labels?.['skep.update.strategy'] ?? 'rolling') === 'rolling';
   return (
@@ -35,7 +36,7 @@ export function DetailsPanel({ service, summary }: DetailsPanelProps) {
         <Amounts {...resources?.limits} none={t('noLimit')} />
       </Fact>
       <Fact name={t('restart')}>
-        {t(`restartOn.${restart?.condition ?? (summary.isJob ? 'on-failure' : 'any')}`, {
+        {t(`restartOn.${summary.isJob && condition === 'any' ? 'on-failure' : condition}`, {
           delay: duration((restart?.delayNs ?? 5e9) / 1e6),
         })}
       </Fact>

@@ -32,7 +32,8 @@ function start(mode: ServiceSpec['mode'], restart: RestartPolicy, behaviour = FA
 describe.each([JOB, { type: 'global-job' } as const])('a $type that fails', (mode) => {
   test.each<[string, RestartPolicy, number]>([
     ['no policy', {}, 4],
-    ['the defaults of the Docker CLI', { condition: 'on-failure', delayNs: 5e9, maxAttempts: 0 }, 4],
+    ['the condition on-failure', { condition: 'on-failure', delayNs: 5e9, maxAttempts: 0 }, 4],
+    ['the defaults of the Docker CLI', { condition: 'any', delayNs: 5e9, maxAttempts: 0 }, 4],
     ['a window that is shorter than an attempt', { windowNs: 1e9 }, 4],
     ['a lower limit', { maxAttempts: 1 }, 2],
     ['a higher limit', { maxAttempts: 9 }, 10],
@@ -56,6 +57,12 @@ describe.each([JOB, { type: 'global-job' } as const])('a $type that fails', (mod
     cluster.run((tx) => restartService(tx, { service: id }));
     expect(attempts()).toBe(8);
   });
+});
+
+test.each([JOB, { type: 'global-job' } as const])('a $type with the condition any succeeds once', (mode) => {
+  const { attempts, state } = start(mode, { condition: 'any' }, { endsAs: 'complete', runsMs: 1000 });
+  expect(attempts()).toBe(1);
+  expect(state().label).toBe('service.jobDone');
 });
 
 test('the loss of a node is not an attempt', () => {
