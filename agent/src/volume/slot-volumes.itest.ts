@@ -1,10 +1,13 @@
-import { readFileSync, renameSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 
 import type { ContainerConfig } from '../engine/api/container-config.ts';
-import { SERVICE_ID_LABEL } from '../engine/api/task-label.ts';
+import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../engine/api/task-label.ts';
+import { EngineFixture } from '../engine/testing/engine-fixture.ts';
 import { containerOn } from './testing/copy-steps.ts';
+import { FakePlugin } from './testing/fake-plugin.ts';
 import { destroyNodes, startNodePair } from './testing/node-pair.ts';
 import type { TestNode } from './testing/test-node.ts';
 
@@ -22,7 +25,7 @@ const configOf = (slotVolumePrefix?: string): ContainerConfig => ({
   ...containerOn('unused'),
   mounts: [],
   anonymousVolumes: ['/bin'],
-  labels: { [SERVICE_ID_LABEL]: 'db' },
+  labels: { [SERVICE_ID_LABEL]: 'db', [TASK_ID_LABEL]: 'task' },
   ...(slotVolumePrefix === undefined ? {} : { slotVolumePrefix }),
 });
 
@@ -68,9 +71,10 @@ test('a copy with old times is data, and never replaces the volume of the slot',
   }
   expect(await keep(first, prefix)).toEqual([`${prefix}.bin`]);
   expect(await keep(second, prefix)).toEqual([]);
-  expect(await node.volumes.slots.hasAnonymousData(second)).toBe(true);
-  expect(readFileSync(node.path(`${prefix}.bin`, 'rows'), 'utf8')).toContain(first);
+  const [mount] = (await node.fixture.engine.containers.inspect(second)).mounts;
   await node.fixture.remove(first, second);
+  expect(readFileSync(node.path(`${prefix}.bin`, 'rows'), 'utf8')).toContain(first);
+  expect(readFileSync(node.path(mount?.name ?? '', 'rows'), 'utf8')).toContain(second);
 });
 
 test('a rename that a crash has interrupted is completed', async () => {
@@ -85,3 +89,41 @@ test('a rename that a crash has interrupted is completed', async () => {
   await node.fixture.remove(id);
   expect(readFileSync(node.path(name, 'rows'), 'utf8')).toBe('1\n');
 });
+
+test.each<[string, Partial<ContainerConfig>, string[]]>([
+  ['a task', {}, ['/bin', '/plugin']],
+  ['a disposable task', { hasDisposableVolumes: true }, []],
+  ['a standalone container', { labels: {} }, []],
+])(
+  'the removal of %s keeps only the anonymous volumes with the data of a slot',
+  async (_title, config, expected) => {
+    const [fixture, plugin] = [await EngineFixture.create(), new FakePlugin()];
+    onTestFinished(async () => {
+      await fixture.destroy();
+      await plugin.stop();
+    });
+    const storage = join(fixture.root, 'storage');
+    mkdirSync(storage);
+    plugin.overrides.set('Mount', { Mountpoint: storage }).set('Unmount', {});
+    await plugin.start({ path: join(fixture.root, 'fake.sock') });
+    await fixture.close();
+    const { containers, volumes } = await fixture.open({ pluginDirectories: [fixture.root] });
+    await fixture.loadBusybox();
+    const labels = { 'skep.plugin.storage': 'directory' };
+    const id = await fixture.start({
+      ...configOf('db.5.anonymous'),
+      anonymousVolumes: ['/bin', '/unused'],
+      mounts: [
+        { type: 'volume', target: '/plugin', driver: 'fake', labels },
+        { type: 'volume', target: '/cache', driver: 'fake', labels: { ...labels, 'skep.disposable': '' } },
+      ],
+      ...config,
+    });
+    await fixture.inside(id, 'echo 1 >/bin/rows && echo 1 >/plugin/rows');
+    const { mounts } = await containers.inspect(id);
+    await fixture.remove(id);
+    const kept = mounts.filter(({ name = '' }) => volumes.has(name));
+    expect(kept.map(({ destination }) => destination).sort()).toEqual(expected);
+    expect(plugin.volumes.size).toBe(kept.filter(({ driver }) => driver === 'fake').length);
+  },
+);

@@ -278,6 +278,7 @@ export interface StopOptions {
 
 export interface RemoveOptions {
   readonly force?: boolean;
+  /** Removes the anonymous volumes too, except those that may hold the data of a task's slot. */
   readonly removeVolumes?: boolean;
 }
 

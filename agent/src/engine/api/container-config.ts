@@ -57,6 +57,8 @@ export interface ContainerConfig {
   readonly hasClusterLogging?: boolean;
   /** For a task: an anonymous mount gets the volume that the slot keeps under this prefix, if there is one. */
   readonly slotVolumePrefix?: string;
+  /** For a task: its anonymous volumes are removed with it even if they have data. */
+  readonly hasDisposableVolumes?: boolean;
   /** For a task with a lease: the container starts only with `StartOptions.guard`. */
   readonly needsGuard?: boolean;
   /** Run a small init as process 1 that forwards signals and reaps children. */

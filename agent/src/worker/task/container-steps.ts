@@ -9,7 +9,7 @@ import type { RunnerPorts } from './runner-ports.ts';
 import { startSlotsOf } from './start-slots.ts';
 import { toContainerConfig } from './task-container.ts';
 import type { TaskHooks } from './task-hooks.ts';
-import { fenced, slotPrefixOf } from './volume-fence.ts';
+import { fenced } from './volume-fence.ts';
 
 /** Creates the container of a task whose image is present, and returns its ID. */
 export async function createContainer(ports: RunnerPorts, task: Task, log: Logger): Promise<string> {
@@ -40,12 +40,11 @@ export async function stopContainer(
   await ports.containers.stop(id, { timeoutSeconds, ...(signal ? { signal } : {}) });
 }
 
-/** Retains the logs of a container and removes it, but not the data of its slot. A missing container is not an error. */
+/** Retains the logs of a container and removes it. A missing container is not an error. */
 export async function removeContainer(ports: RunnerPorts, id: string, task: Task): Promise<void> {
   try {
     await ports.retainedLogs?.retain(id, task);
-    const hasData = slotPrefixOf(task) !== undefined && (await ports.copies?.slots.hasAnonymousData(id));
-    await ports.containers.remove(id, { force: true, removeVolumes: hasData !== true });
+    await ports.containers.remove(id, { force: true, removeVolumes: true });
   } catch (error) {
     if (!isSwarmError(error, 'not_found')) {
       throw error;

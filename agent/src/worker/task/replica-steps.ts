@@ -56,7 +56,13 @@ export class ReplicaSteps {
       const number = String(this.#succeeded + 1);
       const name = `${taskNameOf(task)}.pre-start-${number}`;
       const labels = { ...config.labels, [STEP_LABEL]: STEP_LABEL_VALUE };
-      const exitCode = await this.#runContainer(task, { ...config, name, labels, mounts });
+      const exitCode = await this.#runContainer(task, {
+        ...config,
+        name,
+        labels,
+        mounts,
+        hasDisposableVolumes: true,
+      });
       if (exitCode !== 0 && !this.#isObsolete()) {
         const params = { hook: `per-replica pre_start step ${number}`, exit: String(exitCode) };
         throw new SwarmError('failed_precondition', `${params.hook} exited with code ${params.exit}`, {

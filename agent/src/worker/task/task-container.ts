@@ -238,6 +238,7 @@ export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads
   const context = templateContextOf(task, node);
   // For a task, the cluster's default takes precedence over the node's.
   const { logDriver = payloads.logSettings?.get(LOG_SETTINGS_ID)?.driver } = task.spec;
+  const slotVolumePrefix = slotPrefixOf(task);
   return defined<ContainerConfig>({
     image: container.image,
     name: taskNameOf(task),
@@ -268,7 +269,8 @@ export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads
       logDriver === undefined ? undefined : defined({ driver: logDriver.name, options: logDriver.options }),
     hasClusterLogging: task.spec.logDriver === undefined && logDriver !== undefined ? true : undefined,
     needsGuard: task.isLeased,
-    slotVolumePrefix: slotPrefixOf(task),
+    slotVolumePrefix,
+    hasDisposableVolumes: slotVolumePrefix === undefined ? true : undefined,
     init: container.init,
     readOnlyRootfs: container.readOnly,
   });

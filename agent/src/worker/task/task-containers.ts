@@ -4,7 +4,6 @@ import type { Logger } from 'pino';
 
 import type { ContainerApi, ContainerSummary } from '../../engine/api/container-api.ts';
 import { TASK_ID_LABEL } from '../../engine/api/task-label.ts';
-import type { NodeVolumes } from '../../volume/node-volumes.ts';
 import type { RetainedLogs } from '../retained-logs/retained-logs.ts';
 import { STEP_LABEL, STEP_LABEL_VALUE } from './replica-step-config.ts';
 
@@ -13,7 +12,6 @@ const REMOVAL_CONCURRENCY = 8;
 interface Ports {
   readonly engine: { readonly containers: ContainerApi };
   readonly retainedLogs?: Pick<RetainedLogs, 'retain'>;
-  readonly volumes?: Pick<NodeVolumes, 'slots'>;
   readonly log: Logger;
 }
 
@@ -33,7 +31,7 @@ export async function listTaskContainers({ engine, log }: Ports): Promise<Map<st
 
 /** Kills and removes a container that no task runner manages. It only logs a failure. */
 export async function removeTaskContainer(
-  { engine, retainedLogs, volumes, log }: Ports,
+  { engine, retainedLogs, log }: Ports,
   { id, labels }: ContainerSummary,
 ): Promise<void> {
   try {
@@ -42,8 +40,7 @@ export async function removeTaskContainer(
       await engine.containers.kill(id).catch(() => undefined);
       await retainedLogs.retain(id, { id: labels[TASK_ID_LABEL] ?? id });
     }
-    const hasData = await volumes?.slots.hasAnonymousData(id);
-    await engine.containers.remove(id, { force: true, removeVolumes: hasData !== true });
+    await engine.containers.remove(id, { force: true, removeVolumes: true });
   } catch (error) {
     log.warn({ containerId: id, err: errorMessage(error) }, 'failed to remove the container of a task');
   }

@@ -592,7 +592,6 @@ const NO_COPIES: NonNullable<RunnerPorts['copies']> = {
     targetsOf: () => [],
     keep: () => Promise.resolve({ names: [], hasOthers: false }),
     busyVolume: () => undefined,
-    hasAnonymousData: () => Promise.resolve(false),
   },
 };
 

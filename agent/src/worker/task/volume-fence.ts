@@ -16,7 +16,7 @@ import type { TaskNode } from './task-files.ts';
 type Node = Pick<TaskNode, 'id' | 'hostname'>;
 
 type Copies = Pick<NodeVolumes, 'fence' | 'track' | 'trackLocalPaths'> & {
-  readonly slots: Pick<NodeVolumes['slots'], 'targetsOf' | 'keep' | 'busyVolume' | 'hasAnonymousData'>;
+  readonly slots: Pick<NodeVolumes['slots'], 'targetsOf' | 'keep' | 'busyVolume'>;
 };
 
 export interface FencePorts {

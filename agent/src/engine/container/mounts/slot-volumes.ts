@@ -3,15 +3,28 @@ import { rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 import { syncDirectory } from '@skep/io/fs';
-import { isNodeLocal, isPluginDriver, volumeStorageOf, type Labels } from '@skep/model';
+import {
+  DISPOSABLE_LABEL,
+  isLabelSet,
+  isNodeLocal,
+  isPluginDriver,
+  volumeStorageOf,
+  type Labels,
+} from '@skep/model';
 import { parseSlotVolume, slotVolumeName } from '@skep/model/found-data';
 
 import { hasEntries } from '../../../process/optional-files.ts';
 import type { ContainerConfig, VolumeMountConfig } from '../../api/container-config.ts';
 import { SERVICE_ID_LABEL } from '../../api/task-label.ts';
 import type { EngineContext } from '../../context/engine-context.ts';
-import { isAlive, type ContainerEntry, type ResolvedMount } from '../../state/container-record.ts';
+import {
+  isAlive,
+  type ContainerEntry,
+  type ContainerRecord,
+  type ResolvedMount,
+} from '../../state/container-record.ts';
 import { hasWrittenFiles } from '../../volume/disk/written-files.ts';
+import { isTaskContainer } from '../../volume/local/host-volumes.ts';
 import { hasOptions } from '../../volume/local/mount-options.ts';
 import type { VolumeRecord } from '../../volume/local/volume-records.ts';
 
@@ -45,6 +58,43 @@ export function keptVolumeOf(
 const canKeep = ({ plugin, options, labels }: VolumeRecord): boolean =>
   plugin === undefined && !hasOptions(options) && isNodeLocal({ storage: volumeStorageOf(options, labels) });
 
+async function isWritten(
+  { volumes }: Context,
+  { state, config }: ContainerRecord,
+  { name = '' }: ResolvedMount,
+): Promise<boolean> {
+  const { createdAtMs = 0 } = volumes.record(name) ?? {};
+  const directory = volumes.mountpoint(name);
+  const filledAtMs = state.startedAtMs + (config.slotVolumePrefix === undefined ? FILL_MAX_MS : 0);
+  // Without its directory, a crash has interrupted the rename.
+  return (
+    state.startedAtMs > 0 &&
+    (!existsSync(directory) || hasWrittenFiles(directory, { createdAtMs, filledAtMs }))
+  );
+}
+
+/** Whether an anonymous volume may hold the data of a task's slot, and must therefore outlive its container. */
+export async function mayHoldSlotData(
+  context: Context,
+  record: ContainerRecord,
+  mount: ResolvedMount,
+): Promise<boolean> {
+  const { config, state } = record;
+  const volume = context.volumes.record(mount.name ?? '');
+  if (
+    volume === undefined ||
+    mount.isReadOnly ||
+    !isTaskContainer(config) ||
+    config.hasDisposableVolumes === true
+  ) {
+    return false;
+  }
+  // The listing of remote storage can lag, so it does not prove that the volume is empty.
+  return volume.plugin === undefined
+    ? canKeep(volume) && (await isWritten(context, record, mount))
+    : state.startedAtMs > 0 && !isLabelSet(volume.labels, DISPOSABLE_LABEL);
+}
+
 /**
  * Turns an anonymous volume into a named volume of its task's slot as soon as it has written data. Until then it stays
  * anonymous, so each task gets the files of its own image.
@@ -73,18 +123,11 @@ export class SlotVolumes {
     }
     for (const mount of this.#anonymousMounts(entry)) {
       const name = slotVolumeName(prefix, mount.destination);
-      if (name !== undefined && (await this.#isWritten(entry, mount))) {
+      if (name !== undefined && (await isWritten(this.#context, entry.record, mount))) {
         await this.#locks.exclusive(entry, () => this.#rename(entry, mount, { name, labels }));
       }
     }
     return { names: slotVolumesOf(entry, prefix), hasOthers: this.#anonymousMounts(entry).length > 0 };
-  }
-
-  /** Whether a container has written data in a volume that is still anonymous. */
-  async hasAnonymousData(containerId: string): Promise<boolean> {
-    const entry = this.#context.containers.find(containerId);
-    const checks = entry && this.#anonymousMounts(entry).map((mount) => this.#isWritten(entry, mount));
-    return (await Promise.all(checks ?? [])).includes(true);
   }
 
   /** Returns a volume of the container's slot on which another task of its service still runs. */
@@ -108,21 +151,6 @@ export class SlotVolumes {
       const volume = isAnonymous === true && !isReadOnly ? this.#context.volumes.record(name) : undefined;
       return volume !== undefined && canKeep(volume);
     });
-  }
-
-  async #isWritten(
-    { record: { state, config } }: ContainerEntry,
-    { name = '' }: ResolvedMount,
-  ): Promise<boolean> {
-    const { volumes } = this.#context;
-    const { createdAtMs = 0 } = volumes.record(name) ?? {};
-    const directory = volumes.mountpoint(name);
-    const filledAtMs = state.startedAtMs + (config.slotVolumePrefix === undefined ? FILL_MAX_MS : 0);
-    // Without its directory, a crash has interrupted the rename.
-    return (
-      state.startedAtMs > 0 &&
-      (!existsSync(directory) || hasWrittenFiles(directory, { createdAtMs, filledAtMs }))
-    );
   }
 
   /** The mount of a running container follows its directory. After a crash, a second call completes the work. */

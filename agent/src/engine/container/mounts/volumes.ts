@@ -8,6 +8,7 @@ import { existsInRoot } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
 import { hostRoot } from '../../state/user-namespaces.ts';
 import { isTaskContainer } from '../../volume/local/host-volumes.ts';
+import { mayHoldSlotData } from './slot-volumes.ts';
 
 /**
  * Acquires a volume for `holder` and returns its directory. Mounts it if necessary, and populates it from the image on
@@ -111,19 +112,23 @@ async function populateVolume(
   await context.pool.adjust({ kind: 'adjust', root: directory, directories: [{ path: '', mode, uid, gid }] });
 }
 
-/** Removes a container's anonymous volumes. Failures are only logged. */
-export async function removeAnonymousVolumes(
-  context: EngineContext,
-  { mounts }: ContainerRecord,
-): Promise<void> {
-  for (const mount of mounts) {
+/** Removes a container's anonymous volumes, except those with the data of a slot. Failures are only logged. */
+export async function removeAnonymousVolumes(context: EngineContext, record: ContainerRecord): Promise<void> {
+  for (const mount of record.mounts) {
     if (mount.type === 'volume' && mount.isAnonymous === true && mount.name !== undefined) {
-      // With `force`, the volume of a stopped plugin would lose its record.
-      await context.volumes
-        .remove(mount.name, { force: !isPluginDriver(mount.driver) })
-        .catch((err: unknown) => {
-          context.log.warn({ err, volume: mount.name }, 'failed to remove an anonymous volume');
-        });
+      try {
+        if (await mayHoldSlotData(context, record, mount)) {
+          context.log.warn(
+            { volume: mount.name, container: record.name, target: mount.destination },
+            'kept an anonymous volume that may hold the data of a task',
+          );
+        } else {
+          // With `force`, the volume of a stopped plugin would lose its record.
+          await context.volumes.remove(mount.name, { force: !isPluginDriver(mount.driver) });
+        }
+      } catch (err) {
+        context.log.warn({ err, volume: mount.name }, 'failed to remove an anonymous volume');
+      }
     }
   }
 }
