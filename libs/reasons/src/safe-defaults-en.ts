@@ -3,6 +3,8 @@ const NEXT = 'Deploy the service again.';
 /** Texts about the restrictions that wait for the next deploy of a service. */
 export const safeDefaultsEn = {
   effects: {
+    'safeDefault.pluginVolume':
+      'The anonymous volumes of plugins will need a name, or the label skep.disposable.',
     'safeDefault.localData':
       'Each task will stay on the node that has the files of its host paths and anonymous volumes.',
     'safeDefault.metadata':
@@ -16,6 +18,8 @@ export const safeDefaultsEn = {
       'The service will use only the images and registry credentials to which its project has access.',
   },
   problems: {
+    'safeDefault.pluginVolume':
+      'Each task of {self} gets a new, empty volume from a plugin, so its next deploy will be rejected.',
     'safeDefault.localData':
       '{self} can start on another node without the files of its host paths or anonymous volumes until its next deploy.',
     'safeDefault.internalNetworks':
@@ -29,6 +33,8 @@ export const safeDefaultsEn = {
       '{self} may depend on registry credentials that its project does not have. Its next deploy checks the access to its images.',
   },
   next: {
+    'safeDefault.pluginVolume':
+      'Give the volume a name. If it is a cache, label the service skep.disposable.',
     'safeDefault.localData': NEXT,
     'safeDefault.internalNetworks': NEXT,
     'safeDefault.dns': NEXT,

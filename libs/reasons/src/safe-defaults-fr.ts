@@ -3,6 +3,8 @@ const NEXT = 'Redéployez le service.';
 /** Texts about the restrictions that wait for the next deploy of a service. */
 export const safeDefaultsFr = {
   effects: {
+    'safeDefault.pluginVolume':
+      'Les volumes anonymes des plugins devront avoir un nom, ou le label skep.disposable.',
     'safeDefault.localData':
       'Chaque tâche restera sur le nœud qui a les fichiers de ses chemins d’hôte et de ses volumes anonymes.',
     'safeDefault.metadata':
@@ -16,6 +18,8 @@ export const safeDefaultsFr = {
       'Le service n’utilisera que les images et les identifiants de registre auxquels son projet a accès.',
   },
   problems: {
+    'safeDefault.pluginVolume':
+      'Chaque tâche de {self} reçoit d’un plugin un nouveau volume vide, donc son prochain déploiement sera refusé.',
     'safeDefault.localData':
       '{self} peut démarrer sur un autre nœud sans les fichiers de ses chemins d’hôte ou de ses volumes anonymes jusqu’à son prochain déploiement.',
     'safeDefault.internalNetworks':
@@ -30,6 +34,8 @@ export const safeDefaultsFr = {
       '{self} dépend peut-être d’identifiants de registre que son projet n’a pas. Son prochain déploiement vérifiera l’accès à ses images.',
   },
   next: {
+    'safeDefault.pluginVolume':
+      'Donnez un nom au volume. Si c’est un cache, ajoutez le label skep.disposable au service.',
     'safeDefault.localData': NEXT,
     'safeDefault.internalNetworks': NEXT,
     'safeDefault.dns': NEXT,

@@ -5,6 +5,7 @@ import { bypassesOf } from '../routes/bypasses.ts';
 import { hasDeferredData } from '../volumes/found-data.ts';
 import { mayUseForeignImage } from './image-access.ts';
 import { hasNoDestinations, hasOnlyInternalNetworks } from './network-egress.ts';
+import { anonymousPluginMountOf } from './plugin-volumes.ts';
 
 type Affects = (service: Service, tx: ReadTx) => boolean;
 
@@ -18,6 +19,7 @@ const DEFERRED_DEFAULTS = {
   internalNetworks: hasOnlyInternalNetworks,
   dns: hasNoDestinations,
   localData: hasDeferredData,
+  pluginVolume: ({ spec }) => anonymousPluginMountOf(spec) !== undefined,
   bypass: ({ spec }, tx) => bypassesOf(tx, spec).length > 0,
   imageAccess: mayUseForeignImage,
 } as const satisfies Readonly<Record<string, Affects>>;

@@ -35,6 +35,7 @@ import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { withManualReplicas } from './autoscale.ts';
 import { pruneServiceCredentials } from './credentials.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
+import { assertPluginVolumesNamed } from './plugin-volumes.ts';
 import { isInQuarantinedStack } from './quarantined-service.ts';
 import { resolveService } from './resolve.ts';
 import { scheduleField } from './schedule-labels.ts';
@@ -91,6 +92,7 @@ export function createService(
   if (!isStackDeploy) {
     assertSidecarRelations(tx, created);
     assertNoBypass(tx, created.spec);
+    assertPluginVolumesNamed(created.spec);
   }
   return created;
 }
@@ -142,6 +144,7 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   const isDeploy = isDeployOf(service.spec, spec, origin);
   if (isDeploy && !isStackDeploy) {
     assertNoBypass(tx, spec);
+    assertPluginVolumesNamed(spec);
   }
   const updated = replaceSpec(
     tx,

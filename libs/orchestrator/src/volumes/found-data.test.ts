@@ -176,3 +176,36 @@ test('in an upgraded service, an anonymous volume binds at once and a host path 
   expect(serviceOf().foundData?.paths).toEqual(['/srv/pg']);
   expect(cluster.nodesOf('db')).toEqual([node]);
 });
+
+describe('an anonymous volume of a plugin', () => {
+  const volume = { driver: { name: 'rclone' } };
+  const mount: Mount = { type: 'volume', target: '/data', volume };
+  const spec = withMounts('db', [mount]);
+
+  test('is rejected, because no later task would get its data', () => {
+    expect(() => cluster.deploy(spec)).toThrow(/\/data .* source=/);
+  });
+
+  test.each<[string, ServiceSpec]>([
+    ['with a name', withMounts('db', [{ ...mount, source: 'data' }])],
+    ['if read-only', withMounts('db', [{ ...mount, readOnly: true }])],
+    [
+      'if disposable',
+      withMounts('db', [{ ...mount, volume: { ...volume, labels: { 'skep.disposable': '' } } }]),
+    ],
+    ['in a disposable service', { ...spec, labels: { 'skep.disposable': 'true' } }],
+    ['in a job', { ...spec, mode: { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 } }],
+  ])('is accepted %s', (_title, accepted) => {
+    expect(() => cluster.deploy(accepted)).not.toThrow();
+  });
+
+  test('stays in an older service until its next deploy', () => {
+    cluster.deploy(aSpec('db'));
+    cluster.change((tx) => tx.patch('service', serviceOf().id, { spec, hasSafeDefaults: undefined }));
+    expect(deferredDefaultsOf(cluster.view, serviceOf())).toContain('pluginVolume');
+    const update = (next: ServiceSpec) =>
+      cluster.change((tx) => updateService(tx, { service: 'db', spec: next, isDeploy: true }));
+    update({ ...spec, mode: { type: 'replicated', replicas: 2 } });
+    expect(() => update(changed(spec))).toThrow('anonymous volume');
+  });
+});

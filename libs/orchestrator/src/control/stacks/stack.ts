@@ -26,6 +26,7 @@ import type { ControlEnv } from '../env.ts';
 import { createNetwork } from '../network.ts';
 import { retirePayload } from '../payload-versions.ts';
 import { createPayload } from '../payload.ts';
+import { assertPluginVolumesNamed } from '../plugin-volumes.ts';
 import { objectIdsOf } from '../retained-objects.ts';
 import { assertNoBypass, assertStackDomains } from '../service-routes.ts';
 import { removeService } from '../service.ts';
@@ -205,6 +206,7 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
       assertSidecarRelations(tx, service);
       if (rollback === undefined) {
         assertNoBypass(tx, service.spec, leaving);
+        assertPluginVolumesNamed(service.spec);
       }
     });
   }
