@@ -5,6 +5,7 @@ export { KINDS, KIND_TITLES, titleOf, type Kind, type NamedKind, type ObjectOf }
 export {
   hasProjects,
   imageScopeOf,
+  isBeingSeeded,
   ownedByProject,
   ownershipOf,
   projectOf,

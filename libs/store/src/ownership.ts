@@ -22,6 +22,13 @@ export function projectOf(tx: Lookup, name: string): string {
   return projectOfName(name, (project) => tx.get('project', project) !== undefined);
 }
 
+/** Whether a name is that of a preview that may still have original data of its seed, or of an object in that preview. */
+export function isBeingSeeded(tx: Lookup, name: string): boolean {
+  const end = name.indexOf('_');
+  const seed = tx.get('preview', end < 0 ? name : name.slice(0, end))?.seed;
+  return seed !== undefined && seed.phase !== 'ready';
+}
+
 /** Returns the services or stacks of a project. */
 export function ownedByProject<K extends 'service' | 'stack'>(
   tx: ReadTx,

@@ -11,7 +11,7 @@ import {
 
 import type { IndexOf, IndexedKind } from './index-keys.ts';
 import type { Kind, NamedKind, ObjectOf } from './objects.ts';
-import { hasProjects, ownershipOf, projectOf, type Ownership } from './ownership.ts';
+import { hasProjects, isBeingSeeded, ownershipOf, projectOf, type Ownership } from './ownership.ts';
 import { hasRedaction, redact, type Sight } from './redaction.ts';
 import type { Owner, ReadTx } from './tx.ts';
 
@@ -22,12 +22,15 @@ export interface Visibility {
   readonly stack?: string | undefined;
   /** An administrator who selected a project still sees all of the cluster's own objects, in full. */
   readonly isAdmin?: boolean | undefined;
+  /** Hides the previews that are being seeded, because they have the original data of another project. */
+  readonly hidesSeeds?: boolean | undefined;
 }
 
 /** A view in which the objects of other projects do not exist, unless they are shared. */
 class ProjectView implements ReadTx, Sight {
   readonly complete: ReadTx;
   readonly #visibility: Visibility;
+  readonly #hidesSeeds: boolean;
   readonly #services = new Map<string, boolean>();
   /** The IDs of the services that this view has returned. */
   readonly #shownServices = new Set<string>();
@@ -38,6 +41,7 @@ class ProjectView implements ReadTx, Sight {
   constructor(complete: ReadTx, visibility: Visibility) {
     this.complete = complete;
     this.#visibility = visibility;
+    this.#hidesSeeds = visibility.hidesSeeds === true && complete.count('preview') > 0;
   }
 
   get logIndex(): number {
@@ -51,13 +55,15 @@ class ProjectView implements ReadTx, Sight {
   canSee(name: string): boolean {
     const { projects, stack } = this.#visibility;
     return (
-      projects.has(projectOf(this.complete, name)) && (stack === undefined || this.#isInStack(name, stack))
+      projects.has(projectOf(this.complete, name)) &&
+      !this.#isHiddenSeed(name) &&
+      (stack === undefined || this.#isInStack(name, stack))
     );
   }
 
   canSeeStack(name: string): boolean {
     const { projects, stack = name } = this.#visibility;
-    return name === stack && projects.has(projectOf(this.complete, name));
+    return name === stack && projects.has(projectOf(this.complete, name)) && !this.#isHiddenSeed(name);
   }
 
   canSeeHost(host: string): boolean {
@@ -70,6 +76,9 @@ class ProjectView implements ReadTx, Sight {
   canSeeOwner({ kind, name, stack }: Ownership): boolean {
     const { projects, stack: onlyStack } = this.#visibility;
     const project = projectOf(this.complete, name);
+    if (this.#isHiddenSeed(name)) {
+      return false;
+    }
     if (onlyStack !== undefined) {
       return (
         projects.has(project) &&
@@ -187,6 +196,10 @@ class ProjectView implements ReadTx, Sight {
     return this.#holder(this.complete.ownerOfVni(vni));
   }
 
+  #isHiddenSeed(name: string): boolean {
+    return this.#hidesSeeds && isBeingSeeded(this.complete, name);
+  }
+
   /** A stack name can contain `_`, so the prefix `web_` also matches the objects of stack `web_api`. */
   #isInStack(name: string, stack: string): boolean {
     const service = this.complete.byName('service', name);
@@ -238,6 +251,9 @@ class ProjectView implements ReadTx, Sight {
   }
 
   #canSeeService({ id, spec }: Service): boolean {
+    if (this.#isHiddenSeed(spec.name)) {
+      return false;
+    }
     if (this.#shownPrefix === '' || !spec.name.startsWith(this.#shownPrefix)) {
       const project = projectOf(this.complete, spec.name);
       if (!this.#visibility.projects.has(project)) {

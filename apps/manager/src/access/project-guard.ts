@@ -3,6 +3,7 @@ import {
   DEFAULT_PROJECT,
   STACK_LABEL,
   retainedSpecs,
+  sidecarTargetOf,
   type Secret,
   type Service,
   type ServiceSpec,
@@ -13,6 +14,7 @@ import {
   canSee,
   canSeeOwner,
   hasProjects,
+  isBeingSeeded,
   ownershipOf,
   projectOf,
   titleOf,
@@ -24,6 +26,12 @@ import {
 
 import { grantsOf } from './authorization.ts';
 import type { Principal } from './principal.ts';
+
+interface Change {
+  readonly kind: Kind;
+  readonly base: unknown;
+  readonly next: unknown;
+}
 
 /** These follow from the change of a service or stack, which is checked itself. */
 const DERIVED_KINDS: ReadonlySet<Kind> = new Set(['task', 'login', 'deployment']);
@@ -63,6 +71,7 @@ export function assertChangesInScope(tx: WriteTx, principal: Principal): void {
         throw stackLimitError(principal, stack, `change ${KIND_TITLES[kind]} ${titleOf(kind, object)}`);
       }
     }
+    assertNoSeedAccess(tx, principal, change);
     const added = stack === undefined ? undefined : addedByChange(tx, own, change);
     if (added !== undefined) {
       throw stackLimitError(principal, stack, `add ${added} to it`);
@@ -70,11 +79,27 @@ export function assertChangesInScope(tx: WriteTx, principal: Principal): void {
   }
 }
 
-function addedByChange(
-  tx: WriteTx,
-  own: ReadTx,
-  { kind, base, next }: { readonly kind: Kind; readonly base: unknown; readonly next: unknown },
-): string | undefined {
+/** Only Skep itself, as a confined principal, changes or uses a preview that is being seeded. */
+function assertNoSeedAccess(tx: ReadTx, { isConfined }: Principal, { kind, base, next }: Change): void {
+  if (isConfined === true || kind !== 'service' || isPortRelease(kind, base, next)) {
+    return;
+  }
+  const { name, task } = ((next ?? base) as Service).spec;
+  const seeded = [
+    name,
+    sidecarTargetOf(task) ?? '',
+    ...(task.container.mounts ?? []).map(({ source = '' }) => source),
+    ...(task.networks ?? []).map(({ target }) => tx.get('network', target)?.spec.name ?? ''),
+  ].find((each) => isBeingSeeded(tx, each));
+  if (seeded !== undefined) {
+    throw new SwarmError(
+      'permission_denied',
+      `${seeded} belongs to a preview that has the original data until its scrub ends; try again after that`,
+    );
+  }
+}
+
+function addedByChange(tx: WriteTx, own: ReadTx, { kind, base, next }: Change): string | undefined {
   if (kind === 'service' && next !== undefined) {
     return addedReference(tx, own, base as Service | undefined, (next as Service).spec);
   }

@@ -86,7 +86,12 @@ function scopeOver(grants: Grants, project: string, projects: readonly string[] 
   const roles = (projects ?? []).map((each) => roleIn(grants, each));
   return {
     project,
-    visibility: projects && { projects: new Set(projects), stack: grants.stack, isAdmin },
+    visibility: projects && {
+      projects: new Set(projects),
+      stack: grants.stack,
+      isAdmin,
+      hidesSeeds: !isAdmin,
+    },
     role: roles.reduce(lesserRole, roles[0] ?? roleIn(grants, project)),
   };
 }

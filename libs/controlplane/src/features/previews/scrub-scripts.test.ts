@@ -1,5 +1,5 @@
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -92,4 +92,25 @@ test('own commands carry the data of another database', () => {
   expect(seed('echo x >>data/users', [], commands)).toEqual({ 'data/users': 'x\n' });
   expect(() => seed('true', [], { ...commands, dump: 'true' })).toThrow('wrote nothing');
   expect(() => seed('true', [], { ...commands, dump: 'echo half; false' })).toThrow();
+});
+
+test.each([
+  ['the scrub service', { isScrubService: true, named: [] }, true],
+  ['a dependency with a named volume', { isScrubService: false, named: ['data'] }, true],
+  ['a dependency', { isScrubService: false, named: [] }, false],
+  ['a dependency with another named volume', { isScrubService: false, named: ['uploads'] }, false],
+])('the database of %s is dumped: %j gives %s', (_, selection, isDumped) => {
+  const root = mkdtempSync(join(tmpdir(), 'skep-scrub-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  ['bin', 'notes', 'result', 'volumes/data', 'volumes/uploads'].forEach((path) =>
+    mkdirSync(join(root, path), { recursive: true }),
+  );
+  writeFileSync(join(root, 'volumes/data/ibdata1'), '');
+  writeFileSync(join(root, 'bin/mariadb'), '#!/bin/sh\necho 0', { mode: 0o755 });
+  writeFileSync(join(root, 'bin/mariadb-dump'), '#!/bin/sh\necho ann@real', { mode: 0o755 });
+  const scope = { root, scrub: { service: 'web', command: 'true' }, isImplicit: false, ...selection };
+  for (const { script } of [...preparationSteps(scope), ...exportSteps(scope)]) {
+    execFileSync('/bin/sh', ['-c', script], { env: { PATH: `${root}/bin:/usr/bin:/bin` } });
+  }
+  expect(readdirSync(join(root, 'result')).includes('mysql.sql')).toBe(isDumped);
 });

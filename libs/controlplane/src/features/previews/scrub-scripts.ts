@@ -61,14 +61,17 @@ ${body}`;
   return user === undefined ? { name, script } : { name, script, user };
 }
 
-/** Recognizes databases by their files, records the other files, and waits for the databases. Only the first run records. */
+/**
+ * Recognizes databases by their files, records the other files, and waits for the databases. Only the first run records.
+ * The command may never touch the database of a dependency, so that one counts only if the settings name its volume.
+ */
 export function preparationSteps(scope: ScrubScope): ScrubStep[] {
   const watched = scope.isImplicit && scope.isScrubService ? '$all' : '$named';
   const files = String.raw`${FILE_FUNCTIONS}
 [ ! -e "$notes/prepared" ] || exit 0
 chmod 1777 "$notes" "$result"
 has() { [ -n "$(find "$volumes/$1" -maxdepth 4 -name "$2" | head -n 1)" ]; }
-for volume in $all; do
+for volume in ${scope.isScrubService ? '$all' : '$named'}; do
   if has "$volume" PG_VERSION; then touch "$notes/postgres" "$notes/$volume.database"; fi
   if has "$volume" ibdata1; then touch "$notes/mysql" "$notes/$volume.database"; fi
 done
@@ -123,7 +126,7 @@ for volume in $all; do
   if is_replaced "$volume"; then pack "$volume"; fi
 done
 [ -n "$(ls "$result")" ] ||
-  fail "found neither PostgreSQL, MySQL nor MariaDB; for another database, $remedy; for plain files, name their volume with --seed-volume"`;
+  fail "found neither PostgreSQL, MySQL nor MariaDB in the scrub service; for another type of database, $remedy; for the database of a dependency or for plain files, name the volume with --seed-volume"`;
   return step('file copy', scope, body, '0');
 }
 

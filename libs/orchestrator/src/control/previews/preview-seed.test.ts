@@ -82,3 +82,12 @@ test('rejects the mount of an original, and a scrub of a volume that was restore
   expect(() => sourcesIn({ phase: 'ready' }, [service('web', ['data.skep-original'])])).toThrow('reserved');
   expect(() => sourcesIn({ phase: 'scrubbing' }, [service('web', ['fonts'])])).toThrow('changed during');
 });
+
+test('the services keep no logs while they have the original data', () => {
+  const driversIn = (phase: string): unknown[] =>
+    withScrubMounts(SERVICES, { id: ID, seed: { phase } } as Preview, 'web').map(
+      ({ task }) => task.logDriver?.name,
+    );
+  expect(driversIn('scrubbing')).toEqual(['none', 'none', 'none']);
+  expect(driversIn('loading')).toEqual([undefined, undefined, undefined]);
+});

@@ -114,7 +114,12 @@ export function withScrubMounts(
     ];
     return {
       ...spec,
-      task: { ...task, container: { ...task.container, mounts: [...own, ...(added ?? [])] } },
+      task: {
+        ...task,
+        // Logs can quote original data, and would outlast the scrub.
+        ...(isOriginal && { logDriver: { name: 'none' } }),
+        container: { ...task.container, mounts: [...own, ...(added ?? [])] },
+      },
     };
   });
 }
