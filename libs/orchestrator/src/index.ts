@@ -87,7 +87,7 @@ export {
   type OneOffStep,
 } from './one-off/plan-one-off.ts';
 export { runPreStart } from './pre-start/run-pre-start.ts';
-export { preStartTasksOf, serviceNameOfGroup } from './pre-start/step-tasks.ts';
+export { preStartTasksOf, serviceNameOfGroup, stepGroupOf } from './pre-start/step-tasks.ts';
 export { superviseSteps } from './pre-start/supervise-steps.ts';
 export { fitsOf, hasLocalData } from './placement/fit.ts';
 export { groupTasks, scheduleTasks } from './placement/schedule-tasks.ts';

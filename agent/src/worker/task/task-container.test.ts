@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { logSettingsOf, type ContainerSpec, type Task, type TaskSpec } from '@skep/model';
 import { LOG_SETTINGS_ID } from '@skep/wire';
 
+import { stepTaskOf } from './replica-step-config.ts';
 import { toContainerConfig } from './task-container.ts';
 import type { Payloads } from './task-files.ts';
 
@@ -33,6 +34,13 @@ function task(
 }
 
 describe('toContainerConfig', () => {
+  test('labels a per-replica pre_start step with its service, which selects the egress limits', () => {
+    const own = task({ labels: { 'com.docker.swarm.service.id': 'forged' } });
+    for (const each of [own, stepTaskOf(own, { command: ['true'], perReplica: true })]) {
+      expect(toContainerConfig(each, node, nothing).labels?.['com.docker.swarm.service.id']).toBe('s1');
+    }
+  });
+
   test('names and labels the container as Docker does', () => {
     const config = toContainerConfig(
       task({ labels: { mine: 'x', 'com.docker.swarm.task.id': 'forged' } }),

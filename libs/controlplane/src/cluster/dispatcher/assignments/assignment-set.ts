@@ -1,5 +1,12 @@
 import { defined } from '@skep/kernel';
-import { isEncryptedNetwork, logSettingsOf, sessionSupports, type Attachment, type Task } from '@skep/model';
+import {
+  isEncryptedNetwork,
+  logSettingsOf,
+  originServiceIdOf,
+  sessionSupports,
+  type Attachment,
+  type Task,
+} from '@skep/model';
 import {
   LOG_SETTINGS_ID,
   PORT_SETTINGS_ID,
@@ -127,7 +134,7 @@ export class AssignmentSet {
       case 'service':
         keys.add('service', object.id);
         for (const task of view.tx.tasksByNode(this.nodeId)) {
-          if (task.serviceId === object.id) {
+          if (originServiceIdOf(task) === object.id) {
             keys.add('task', task.id);
           }
         }

@@ -1,6 +1,7 @@
 import { isDeepEqual } from '@skep/kernel';
 import { logSettingsOf, stopSettingsOf, type Cluster, type Node, type Service, type Task } from '@skep/model';
 import { isAwaitingPort } from '@skep/model/port-readiness';
+import { stepGroupOf } from '@skep/orchestrator';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { portSettingsOf } from './port-settings.ts';
@@ -15,7 +16,13 @@ export interface Subscriber {
   readonly networkIds: ReadonlySet<string>;
 }
 
-type TasksOfServices = Pick<ReadTx, 'tasksByService' | 'ingressNetwork'>;
+type TasksOfServices = Pick<ReadTx, 'tasksByService' | 'oneOffTasksOf' | 'ingressNetwork'>;
+
+/** Returns the tasks of a service, with its one-off tasks and its `pre_start` steps. */
+function allTasksOf(tx: TasksOfServices, id: string, service: Service | undefined): Task[] {
+  const steps = tx.tasksByService(stepGroupOf(service?.spec.name ?? ''));
+  return [...tx.tasksByService(id), ...tx.oneOffTasksOf(id), ...steps];
+}
 
 interface Placed {
   readonly nodeId?: string | undefined;
@@ -146,6 +153,9 @@ export class SubscriberIndex<L extends Subscriber> {
     const [was, is] = [before, after].map(
       (service) => service && stopSettingsOf(service.spec.task.container),
     );
+    if (!isDeepEqual(egressOf(before), egressOf(after))) {
+      allTasksOf(tx, id, after ?? before).forEach(({ nodeId }) => this.#addNode(affected, nodeId));
+    }
     if (reach.includes(ROUTED) || reach.includes(RESTRICTED)) {
       for (const task of tx.tasksByService(id).filter(isAssigned)) {
         this.#addNode(affected, task.nodeId);
@@ -158,7 +168,6 @@ export class SubscriberIndex<L extends Subscriber> {
     } else if (
       hasHostPorts ||
       !isDeepEqual(was, is) ||
-      !isDeepEqual(egressOf(before), egressOf(after)) ||
       !isDeepEqual(before?.imageDigests, after?.imageDigests)
     ) {
       tx.tasksByService(id).forEach(({ nodeId }) => {

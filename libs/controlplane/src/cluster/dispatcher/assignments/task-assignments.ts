@@ -1,4 +1,4 @@
-import { isStatusStale, sessionSupports, stopSettingsOf } from '@skep/model';
+import { isStatusStale, originServiceIdOf, sessionSupports, stopSettingsOf } from '@skep/model';
 import { needsIsolation } from '@skep/orchestrator';
 import type { WireTask } from '@skep/wire';
 
@@ -45,7 +45,9 @@ export function desiredTask(
   const portCheck = sessionSupports(sessionLevel, 'portReadiness')
     ? portCheckOf(task, service, view.tx.cluster())
     : undefined;
-  const egress = sessionSupports(sessionLevel, 'safeDefaults') ? egressOf(service) : undefined;
+  const egress = sessionSupports(sessionLevel, 'safeDefaults')
+    ? egressOf(view.tx.get('service', originServiceIdOf(task)))
+    : undefined;
   const change = {
     op: 'put',
     kind: 'task',

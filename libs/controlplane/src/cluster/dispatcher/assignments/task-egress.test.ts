@@ -1,8 +1,10 @@
 import { defined } from '@skep/kernel';
-import { levelOf, type Service } from '@skep/model';
+import { SESSION_LEVEL, levelOf, type Service, type Task } from '@skep/model';
+import type { AssignmentChange } from '@skep/wire';
 import { expect, test } from 'vitest';
 
 import { SampleState } from '../testing/sample-state.ts';
+import { AssignmentSet } from './assignment-set.ts';
 import { SubscriberIndex } from './subscriber-index.ts';
 
 test('a deploy sends new limits to the node of a task that it does not replace', () => {
@@ -43,4 +45,43 @@ test('a node that an upgrade has not reached gets no field that would end its se
     new Set(JSON.stringify(state.assignmentsOf('n3', level)).match(/egress|hasEncryptedLinks|localData/g));
   expect(fields(levelOf('safeDefaults'))).toEqual(new Set(['egress', 'hasEncryptedLinks', 'localData']));
   expect(fields(levelOf('safeDefaults') - 1)).toEqual(new Set());
+});
+
+const actor = { name: 'system', from: 'leader', via: 'system' } as const;
+
+test.each<[string, Partial<Task>]>([
+  ['a one-off task', { serviceId: 'task1', oneOff: { serviceId: 'service1', actor } }],
+  [
+    'a release step',
+    { serviceId: 'pre-start:web', oneOff: { serviceId: 'service1', actor, preStartStep: 1 } },
+  ],
+  ['a sidecar', { targetTaskId: 'task2' }],
+])('%s follows the limits of its service, on a node without another task of it', (_, fields) => {
+  const state = new SampleState();
+  state.apply({ kind: 'service', index: 1, value: 0 });
+  state.apply({ kind: 'task', index: 1, value: 32 });
+  const service = state.view.get('service', 'service1')!;
+  const setLabels = (labels: Record<string, string>): void =>
+    state.put('service', {
+      ...service,
+      spec: { ...service.spec, name: 'web', labels },
+      hasSafeDefaults: true,
+    });
+  setLabels({});
+  state.put('task', { ...state.view.get('task', 'task1')!, ...fields });
+  const limitsIn = (changes: AssignmentChange[]) =>
+    changes.flatMap((each) =>
+      each.op === 'put' && each.kind === 'task' ? [[each.value.serviceId, each.value.egress]] : [],
+    );
+  const set = new AssignmentSet('n3', SESSION_LEVEL);
+  expect(limitsIn(set.complete(state.assignments))).toEqual([['service1', { allowsMetadata: false }]]);
+
+  const subscribers = new SubscriberIndex();
+  subscribers.upsert({ nodeId: 'n3', networkIds: new Set() });
+  setLabels({ 'skep.network.allow-metadata': 'true' });
+  const { event, object } = state.changed.at(-1)!;
+  expect([...subscribers.affectedBy(state.view, event, [])]).toHaveLength(1);
+  expect(limitsIn(set.incremental(state.assignments, [object]))).toEqual([
+    ['service1', { allowsMetadata: true }],
+  ]);
 });
