@@ -57,3 +57,17 @@ test('a manual restriction stays with a notice, until an update with a version r
   });
   expect(edited.item.spec.labels?.[FROM]).toBeUndefined();
 });
+
+test('a deploy reports that it keeps a rotated secret, and no response has a digest of the old value', async () => {
+  const client = server.local();
+  const secrets = { pw: { content: 'revoked' } };
+  const body = { source: JSON.stringify({ secrets, services: { db: { image: 'app', secrets: ['pw'] } } }) };
+  const params = { secret: 'c_pw' };
+  await client.call('deployStack', { params: { stack: 'c' }, body });
+  const { item } = await client.call('rotateSecret', { params, body: { data: 'Yg==', services: ['c_db'] } });
+  const { plan } = await client.call('deployStack', { params: { stack: 'c' }, body });
+  expect(plan.warnings).toMatchObject([{ code: 'rotation_kept', path: 'c_pw' }]);
+  const kept = await client.call('getSecret', { params });
+  expect(kept.id).toBe(item.id);
+  expect(JSON.stringify([item, kept])).not.toContain('Digest');
+});

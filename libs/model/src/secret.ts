@@ -19,6 +19,11 @@ export const Secret = z.strictObject({
   ...objectMetaShape,
   spec: SecretSpec,
   data: z.instanceof(Uint8Array),
+  /**
+   * Present after a user has rotated the secret of a stack: the digest of the value that the stack had deployed. No API
+   * returns it.
+   */
+  declaredDigest: z.string().optional(),
   /** The services that have not yet been updated to this value from Vault. */
   pendingServiceIds: z.array(z.string()).optional(),
   /** Present after its removal, until no last good revision needs it. */

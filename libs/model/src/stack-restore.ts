@@ -8,7 +8,7 @@ import { ServiceSpec } from './service.ts';
 import { Stack } from './stack.ts';
 import { VolumeUser } from './volume.ts';
 
-const Payload = Secret.pick({ spec: true, data: true });
+const Payload = Secret.pick({ spec: true, data: true, declaredDigest: true });
 
 /** The objects of a stack in a backup. Services refer to the other objects by name. */
 export const StackDefinition = Stack.pick({

@@ -120,7 +120,9 @@ function RotateForm({ kind, versioned, onClose, currentData, error }: RotateForm
       <section className="rounded-sm border border-line bg-bg px-3 py-2">
         <PlanPanel plan={plan} />
       </section>
-      {stack === undefined ? null : <p className="text-muted">{t('rotateStack', { stack })}</p>}
+      {stack === undefined || kind === 'secret' ? null : (
+        <p className="text-muted">{t('rotateStack', { stack })}</p>
+      )}
     </ActionDialog>
   );
 }

@@ -136,7 +136,7 @@ function fingerprintOf(certificatePem: string): string {
 }
 
 export function toPayloadView(payload: Secret | Config): SecretView & ConfigView {
-  const { data: _data, ...rest } = payload;
+  const { data: _data, declaredDigest: _digest, ...rest }: Secret = payload;
   return rest;
 }
 

@@ -223,7 +223,7 @@ export const NetworkContainerView = z.object({
 export type NetworkContainerView = z.infer<typeof NetworkContainerView>;
 
 /** A secret's metadata. Its data leaves the managers only for the nodes that run its tasks. */
-export const SecretView = Secret.omit({ data: true });
+export const SecretView = Secret.omit({ data: true, declaredDigest: true });
 export type SecretView = z.infer<typeof SecretView>;
 
 export const ConfigView = Config.omit({ data: true });

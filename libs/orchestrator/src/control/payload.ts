@@ -23,13 +23,15 @@ const BYTES_MAX = { secret: SECRET_BYTES_MAX, config: CONFIG_BYTES_MAX } as cons
 interface NewPayload {
   readonly spec: SecretSpec | ConfigSpec;
   readonly data: Uint8Array;
+  /** See `Secret`. */
+  readonly declaredDigest?: string | undefined;
 }
 
 /** @throws SwarmError `invalid_argument` for the size or the template, `name_conflict` "secret x already exists". */
 export function createPayload(
   tx: WriteTx,
   kind: PayloadKind,
-  { spec, data }: NewPayload,
+  { spec, data, declaredDigest }: NewPayload,
   env: ControlEnv,
 ): Secret | Config {
   const limit = BYTES_MAX[kind];
@@ -41,7 +43,12 @@ export function createPayload(
   if (spec.templating !== undefined) {
     payloadTemplate(data, `${kind} ${spec.name}`);
   }
-  return tx.create(kind, { id: env.newId(), spec, data: new Uint8Array(data) });
+  return tx.create(kind, {
+    id: env.newId(),
+    spec,
+    data: new Uint8Array(data),
+    ...(declaredDigest === undefined ? {} : { declaredDigest }),
+  });
 }
 
 /** With an invalid label, a secret would keep its first value without an error. */

@@ -1,5 +1,5 @@
-import { SwarmError, isDeepEqual } from '@skep/kernel';
-import type { Config, Secret, Service, ServiceSpec } from '@skep/model';
+import { SwarmError, isDeepEqual, sha256Hex } from '@skep/kernel';
+import { STACK_LABEL, type Config, type Secret, type Service, type ServiceSpec } from '@skep/model';
 import { VAULT_LABEL } from '@skep/model/vault';
 import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
@@ -98,7 +98,13 @@ function addVersion(tx: WriteTx, kind: PayloadKind, { current, data, env }: Adde
     assertRotatedVariables(tx, current, data);
   }
   retirePayload(tx, kind, current);
-  return createPayload(tx, kind, { spec, data }, env);
+  const declaredDigest = kind === 'secret' ? declaredDigestOf(current) : undefined;
+  return createPayload(tx, kind, { spec, data, declaredDigest }, env);
+}
+
+/** The user may have revoked the value in a stack's file, so a deploy must be able to recognize it. */
+function declaredDigestOf({ spec: { labels = {} }, data, declaredDigest }: Secret): string | undefined {
+  return STACK_LABEL in labels && !(VAULT_LABEL in labels) ? (declaredDigest ?? sha256Hex(data)) : undefined;
 }
 
 /** Returns the IDs of all versions of a secret or config, including the newest. */

@@ -38,8 +38,12 @@ export function confirmedPlan(tx: WriteTx, { stack, target, digest }: StackMove)
 export const missingPayloads = (tx: WriteTx, { payloads }: MovedStack): MovedPayload[] =>
   payloads.filter(({ kind, spec }) => tx.byName(kind, spec.name) === undefined);
 
-export function stagePayload(tx: WriteTx, { kind, spec, data }: MovedPayload, env: ControlEnv): void {
-  createPayload(tx, kind, { spec, data }, env);
+export function stagePayload(
+  tx: WriteTx,
+  { kind, spec, data, declaredDigest }: MovedPayload,
+  env: ControlEnv,
+): void {
+  createPayload(tx, kind, { spec, data, declaredDigest }, env);
 }
 
 /**

@@ -38,7 +38,7 @@ import { objectsOfStack } from '../stacks/stack-prune.ts';
 export type MovedService = StackDefinition['services'][number] & { readonly original: Service };
 
 /** A secret or config that the move creates. One that is external to the stack also stays in the old project. */
-export interface MovedPayload extends Pick<Secret, 'spec' | 'data'> {
+export interface MovedPayload extends Pick<Secret, 'spec' | 'data' | 'declaredDigest'> {
   readonly kind: PayloadKind;
   readonly originalId: string;
   readonly isExternal: boolean;
@@ -126,13 +126,13 @@ export class MovedStack {
     return this.nameOf(name);
   }
 
-  #copy(kind: PayloadKind, { id, spec, data }: Secret, isExternal: boolean): void {
+  #copy(kind: PayloadKind, { id, spec, data, declaredDigest }: Secret, isExternal: boolean): void {
     if (this.payloads.some(({ originalId }) => originalId === id)) {
       return;
     }
     const { [STACK_LABEL]: _other, ...labels } = spec.labels ?? {};
     const moved = this.#adopt(isExternal ? { ...spec, labels } : spec);
-    this.payloads.push({ kind, originalId: id, spec: moved, data, isExternal });
+    this.payloads.push({ kind, originalId: id, spec: moved, data, declaredDigest, isExternal });
     if (isExternal) {
       this.warnings.add(`the external ${kind} ${spec.name} is copied to ${moved.name}`);
     }

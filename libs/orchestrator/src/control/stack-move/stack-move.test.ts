@@ -21,6 +21,7 @@ import { createNetwork } from '../network.ts';
 import { createPayload } from '../payload.ts';
 import { setShare } from '../project-access.ts';
 import { createProject } from '../projects.ts';
+import { rotatePayload } from '../rotate-payload.ts';
 import { createService, restartService, scaleService } from '../service.ts';
 import { startStack, stopStack } from '../stacks/stack-stop.ts';
 import { deployStack, objectsOfStack } from '../stacks/stack.ts';
@@ -212,6 +213,16 @@ test('a move leaves the deferred defaults to the next deploy', () => {
   shop.runControllers();
   expect(shop.view.byName('service', 'red--shop_db')).not.toHaveProperty('hasSafeDefaults');
   expect(shop.view.byName('service', 'red--shop_web')?.hasSafeDefaults).toBe(true);
+});
+
+test('a moved secret keeps the record of its rotation', () => {
+  const shop = new Shop();
+  shop.run((tx) =>
+    rotatePayload(tx, 'secret', { ref: 'shop_unused', data: Uint8Array.of(2), services: [] }, shop),
+  );
+  shop.start();
+  shop.runControllers();
+  expect(shop.view.byName('secret', 'red--shop_unused')).toHaveProperty('declaredDigest');
 });
 
 test('a deploy under the old name does not start on the outdated data', () => {

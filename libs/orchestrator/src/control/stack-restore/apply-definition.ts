@@ -29,7 +29,9 @@ export function applyObjects(
       ({ spec }) => belongsTo(stack, spec) || tx.byName(kind, spec.name) === undefined,
     );
   const objects = { networks: definition.networks, secrets: payloads('secret'), configs: payloads('config') };
-  return deployStackBatch(tx, { ...objects, name: stack, services: [], deployedBy: actor.name, limit }, env);
+  // The saved data needs the saved passwords, even if they have been rotated since.
+  const input = { ...objects, name: stack, services: [], isReset: true, deployedBy: actor.name, limit };
+  return deployStackBatch(tx, input, env);
 }
 
 /**

@@ -1,6 +1,6 @@
 // Reads a stack from the cluster state in a backup.
 import { defined } from '@skep/kernel';
-import { STACK_LABEL, type Service, type ServiceSpec, type StackDefinition } from '@skep/model';
+import { STACK_LABEL, type Secret, type Service, type ServiceSpec, type StackDefinition } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { runsOnce } from '../../tasks/good-revision.ts';
@@ -102,10 +102,17 @@ function payloadsOf(
   const used = ids.flatMap((id) => saved.get(kind, id) ?? []);
   const versions = Map.groupBy(used, (payload) => originalNameOf(payload) ?? payload.spec.name);
   return new Map(
-    used.map((payload) => {
+    used.map((payload: Secret) => {
       const original = originalSpecOf(payload);
       const spec = versions.get(original.name)?.length === 1 ? original : payload.spec;
-      return [payload.id, { spec, data: payload.data }];
+      return [
+        payload.id,
+        defined<StackDefinition['secrets'][number]>({
+          spec,
+          data: payload.data,
+          declaredDigest: payload.declaredDigest,
+        }),
+      ];
     }),
   );
 }

@@ -11,6 +11,7 @@ import { expect, test } from 'vitest';
 import { VolumeCluster, mount, withMounts } from '../../testing/volume-cluster.ts';
 import { enterPhase, nextTransferStep } from '../../volumes/transfer-steps.ts';
 import { createNetwork } from '../network.ts';
+import { rotatePayload } from '../rotate-payload.ts';
 import { createService, rollbackService } from '../service.ts';
 import { isGitSyncPaused } from '../stacks/stack-hold.ts';
 import { unquarantineStack } from '../stacks/stack-quarantine.ts';
@@ -205,6 +206,17 @@ test.each([
   shop.runControllers();
   expect(shop.running()).toEqual(VERSION_1);
   expect(shop.view.byName('service', name)?.hasSafeDefaults).toBe(expected);
+});
+
+test('a restore undoes the rotation of a secret, because the saved data has the old password', () => {
+  const shop = new Shop();
+  shop.release(1);
+  shop.run((tx) =>
+    rotatePayload(tx, 'secret', { ref: 'shop_pw', data: Uint8Array.of(9), services: [] }, shop),
+  );
+  shop.start();
+  shop.runControllers();
+  expect([...shop.view.byName('secret', 'shop_pw')!.data]).toEqual([1]);
 });
 
 test('a copy stays in quarantine through deploys, until a user lifts it', () => {

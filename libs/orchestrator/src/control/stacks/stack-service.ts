@@ -39,6 +39,8 @@ export interface StackChange {
   readonly desired?: ServiceSpec;
   /** The service keeps running, and is removed once the release is live. */
   readonly isDeferred?: boolean;
+  /** The secret keeps the value of a manual rotation, and not that of the file. */
+  readonly keepsRotation?: boolean;
 }
 
 /** The revision that a rollback restores. */

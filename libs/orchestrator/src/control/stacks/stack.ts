@@ -1,4 +1,4 @@
-import { SwarmError, defined, isDeepEqual, runSteps } from '@skep/kernel';
+import { SwarmError, defined, isDeepEqual, runSteps, sha256Hex } from '@skep/kernel';
 import {
   STACK_LABEL,
   isEncryptedNetwork,
@@ -53,6 +53,8 @@ export interface StackPayload<S> {
   readonly data?: Uint8Array;
   /** ID of a previous version to restore, if it still exists. */
   readonly from?: string;
+  /** Set for a secret from a backup. See `Secret`. */
+  readonly declaredDigest?: string | undefined;
 }
 
 export interface DeployStackInput {
@@ -173,7 +175,7 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
   }
   for (const secret of input.secrets) {
     const payload = input.isBlind === true ? withoutExistingData(tx, secret) : secret;
-    yield track(deployPayload(tx, 'secret', { payload, input, env }));
+    yield track(deploySecret(tx, { payload, input, env }));
   }
   for (const payload of input.configs) {
     yield track(deployPayload(tx, 'config', { payload, input, env }));
@@ -329,8 +331,29 @@ function withoutExistingData(tx: ReadTx, payload: StackPayload<SecretSpec>): Sta
 
 interface PayloadDeploy {
   readonly payload: StackPayload<SecretSpec>;
-  readonly input: Pick<DeployStackInput, 'name'>;
+  readonly input: Pick<DeployStackInput, 'name' | 'isReset'>;
   readonly env: ControlEnv;
+}
+
+/** A manual rotation is drift: it stays until the stack has another value than the one that the rotation replaced. */
+function deploySecret(tx: WriteTx, deploy: PayloadDeploy): StackChange {
+  const { spec, data, from = '' } = deploy.payload;
+  const previous = tx.get('secret', from);
+  const value = previous?.data ?? data;
+  const { declaredDigest } = tx.byName('secret', spec.name) ?? {};
+  if (declaredDigest === undefined || value === undefined || deploy.input.isReset === true) {
+    return deployPayload(tx, 'secret', deploy);
+  }
+  if ((previous?.declaredDigest ?? sha256Hex(value)) === declaredDigest) {
+    const payload = { spec, declaredDigest };
+    return { ...deployPayload(tx, 'secret', { ...deploy, payload }), keepsRotation: true };
+  }
+  const change = deployPayload(tx, 'secret', deploy);
+  if (change.op === 'replace') {
+    return change;
+  }
+  tx.patch('secret', change.id, { declaredDigest: undefined });
+  return { ...change, op: 'update' };
 }
 
 function deployPayload(
@@ -338,10 +361,10 @@ function deployPayload(
   kind: 'secret' | 'config',
   { payload, input, env }: PayloadDeploy,
 ): StackChange {
-  const { spec, data, from } = payload;
+  const { spec, data, from, declaredDigest } = payload;
   const { name } = spec;
   const create = (fields: { spec: SecretSpec; data: Uint8Array }): string =>
-    createPayload(tx, kind, fields, env).id;
+    createPayload(tx, kind, { ...fields, declaredDigest }, env).id;
   const existing: Secret | Config | undefined = tx.byName(kind, name);
   const previous = from === undefined ? undefined : tx.get(kind, from);
   if (previous !== undefined && !isDeepEqual(previous.data, existing?.data)) {
