@@ -103,3 +103,52 @@ test('its client certificate has no permission for the Docker API to read the cl
     await expect(request()).rejects.toMatchObject({ code: 'permission_denied' });
   }
 });
+
+test('gets neither the events nor the volumes of a removed stack whose name starts like its own', async () => {
+  const root = fixture.root();
+  const sourceOf = (service: string, volume: string): string =>
+    `services: {${service}: {image: app, volumes: ["${volume}:/data"]}}\nvolumes: {${volume}: {}}`;
+  const deploy = (source: string): Promise<unknown> => ci.call('deployStack', { params, body: { source } });
+  const addVolume = (name: string, service: string): void => {
+    fixture.cluster.commit((tx) => {
+      tx.create('volume', {
+        id: `one/${name}`,
+        name,
+        nodeId: 'one',
+        nodeName: 'one',
+        users: [{ service, slot: 1 }],
+      });
+      for (const target of [
+        { kind: 'volume', name },
+        { kind: 'task', name: service },
+      ]) {
+        tx.record({
+          type: 'event',
+          action: 'planted',
+          atMs: tx.nowMs,
+          severity: 'info',
+          message: '',
+          target,
+        });
+      }
+    });
+  };
+  await root.call('deployStack', { params: { stack: 'shop_api' }, body: { source: sourceOf('db', 'data') } });
+  addVolume('shop_api_data', 'shop_api_db');
+  await root.call('removeStack', { params: { stack: 'shop_api' } });
+  fixture.cluster.commit((tx) =>
+    tx.find('service', 'name', 'shop_api_db').forEach(({ id }) => tx.remove('service', id)),
+  );
+  await deploy(sourceOf('my_db', 'my_data'));
+  addVolume('shop_my_data', 'shop_my_db');
+  const names = async (): Promise<unknown[]> =>
+    (await ci.call('listEvents', { query: { action: ['planted'] } })).items.map(({ target }) => target.name);
+
+  expect(await names()).toEqual(['shop_my_db', 'shop_my_data']);
+  await expect(deploy(sourceOf('web', 'api_data'))).rejects.toThrow('cannot add volume shop_api_data');
+  // The name of the former service is no evidence either.
+  await deploy(`services: {api_db: {image: app}, my_db: {image: app}}`);
+  await expect(deploy(sourceOf('api_db', 'api_data'))).rejects.toThrow('cannot add volume shop_api_data');
+  expect(await names()).toEqual(['shop_my_db', 'shop_my_data']);
+  await deploy(sourceOf('web', 'my_data'));
+});

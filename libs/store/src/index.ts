@@ -18,6 +18,7 @@ export {
   canSeeStack,
   canSeeUnowned,
   completeState,
+  couldSee,
   hideNames,
   isFiltered,
   projectState,

@@ -26,6 +26,10 @@ export interface Visibility {
   readonly hidesSeeds?: boolean | undefined;
 }
 
+/** Whether no stack but this one can have created an object of this name. */
+const hasOnePrefix = (name: string, stack: string): boolean =>
+  name.startsWith(`${stack}_`) && !name.includes('_', stack.length + 1);
+
 /** A view in which the objects of other projects do not exist, unless they are shared. */
 class ProjectView implements ReadTx, Sight {
   readonly complete: ReadTx;
@@ -58,6 +62,16 @@ class ProjectView implements ReadTx, Sight {
       projects.has(projectOf(this.complete, name)) &&
       !this.#isHiddenSeed(name) &&
       (stack === undefined || this.#isInStack(name, stack))
+    );
+  }
+
+  couldSee(name: string, atMs: number): boolean {
+    const { stack } = this.#visibility;
+    return (
+      this.canSee(name) &&
+      (stack === undefined ||
+        this.#wasInStack(name, stack, atMs) ||
+        this.complete.find('volume', 'name', name).some(({ createdAtMs }) => createdAtMs <= atMs))
     );
   }
 
@@ -211,7 +225,24 @@ class ProjectView implements ReadTx, Sight {
       ...this.complete.list('stack').map((each) => each.name),
       ...this.complete.list('service').map(({ spec }) => spec.labels?.[STACK_LABEL] ?? ''),
     ].filter((each) => hasPrefix(each, stack));
-    return hasPrefix(name, stack) && !this.#longerStacks.some((each) => hasPrefix(name, each));
+    if (!hasPrefix(name, stack) || this.#longerStacks.some((each) => hasPrefix(name, each))) {
+      return false;
+    }
+    // A volume outlives its stack, so the services that are bound to it decide.
+    const copies = hasOnePrefix(name, stack) ? [] : this.complete.find('volume', 'name', name);
+    const owners = copies.flatMap(({ users = [], createdAtMs }) =>
+      users.map(({ service: user }) => this.#wasInStack(user, stack, createdAtMs)),
+    );
+    return copies.length === 0 || (owners.length > 0 && !owners.includes(false));
+  }
+
+  /** Whether a service of this name belonged to a stack at a time. A later service can have taken over the name. */
+  #wasInStack(name: string, stack: string, atMs: number): boolean {
+    const service = this.complete.byName('service', name);
+    return (
+      (hasOnePrefix(name, stack) || (service !== undefined && service.createdAtMs <= atMs)) &&
+      this.#isInStack(name, stack)
+    );
   }
 
   #holder(owner: Owner | undefined): Owner | undefined {
@@ -317,6 +348,11 @@ export function isFiltered(tx: ReadTx): boolean {
 /** Whether a view shows the object with this name. Use it for data from outside the store, such as a node's volumes. */
 export function canSee(tx: ReadTx, name: string): boolean {
   return !(tx instanceof ProjectView) || tx.canSee(name);
+}
+
+/** Like {@link canSee}, for the service or volume that had this name at an earlier time. */
+export function couldSee(tx: ReadTx, name: string, atMs: number): boolean {
+  return !(tx instanceof ProjectView) || tx.couldSee(name, atMs);
 }
 
 /** Like {@link canSee}, for a stack. A service of another stack can have the same name. */

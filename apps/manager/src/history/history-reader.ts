@@ -4,7 +4,7 @@ import { type EventView, type RequestOf, type ResponseOf, type ServiceRevisionVi
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 import { Actor, DEFAULT_PROJECT, EventRecord, ServiceSpec } from '@skep/model';
-import { canSee, canSeeStack, type ReadTx } from '@skep/store';
+import { canSeeStack, couldSee, type ReadTx } from '@skep/store';
 
 import { historyProjects, scopedStack } from '../access/scoped-state.ts';
 import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
@@ -289,9 +289,9 @@ export class HistoryReader {
 }
 
 /** Whether the view of a token for one stack shows an event. An event of a task has the name of its service. */
-function isOfStack(tx: ReadTx, { target: { kind, name = '' }, attributes }: EventView): boolean {
+function isOfStack(tx: ReadTx, { target: { kind, name = '' }, attributes, atMs }: EventView): boolean {
   const stack = kind === 'stack' ? name : attributes?.['stack'];
-  return stack === undefined ? canSee(tx, name) : canSeeStack(tx, stack);
+  return stack === undefined ? couldSee(tx, name, atMs) : canSeeStack(tx, stack);
 }
 
 /** PostgreSQL rejects NUL characters, which would surface as an internal error. */

@@ -1,5 +1,5 @@
 import { findRetainedLogs, type ControlPlane, type RetainedLogsResult } from '@skep/controlplane';
-import { canSee, isFiltered } from '@skep/store';
+import { canSeeOwner, isFiltered } from '@skep/store';
 
 type Query = Parameters<typeof findRetainedLogs>[1];
 
@@ -19,6 +19,8 @@ export async function findVisibleLogs(
     ...query,
     filter: { ...filter, limit: Math.max(filter.limit, FILTERED_LIMIT) },
   });
-  const tasks = ports.view((tx) => found.tasks.filter(({ service }) => canSee(tx, service)));
+  const tasks = ports.view((tx) =>
+    found.tasks.filter(({ service: name, stack }) => canSeeOwner(tx, { kind: 'service', name, stack })),
+  );
   return { ...found, tasks: tasks.slice(0, filter.limit), total: tasks.length };
 }
