@@ -396,6 +396,23 @@ describe('on the internet', () => {
     expect(statusAt(CLIENT)).toHaveProperty('ended');
   });
 
+  test('a proxy with a public name that reports no client counts as the internet, and locks no one out', async () => {
+    const proxy = { 'x-forwarded-host': 'skep.example.com' };
+    const signInAtProxy = (): Promise<TestResponse> =>
+      follower.request('POST', '/api/v1/session', { body: ADA, headers: proxy });
+    const session = sessionOf(await signIn());
+    const credentials = [session, await tokenOf(session, 'cli on laptop'), await tokenOf(session, 'ci')];
+    const statuses = credentials.map((each) => statusOf({ ...each, ...proxy }));
+    expect(await Promise.all(statuses)).toEqual([401, 401, 200]);
+    expectPrompt(await signInAtProxy(), 'enroll');
+    advance(DAY_MS + 1000);
+    expect((await signInAtProxy()).json).toMatchObject({ code: 'failed_precondition' });
+
+    const enrolled = { ...(await enroll()).session, ...proxy };
+    expect(await follower.client(enrolled).call('listSecondFactors')).toMatchObject({ isRequired: true });
+    expectPrompt(await signInAtProxy(), 'verify');
+  });
+
   test('an old password cannot set up the first factor, until root creates a link', async () => {
     advance(DAY_MS + 1000);
     for (const response of [await postFrom(CLIENT, '/session', ADA), await start()]) {

@@ -1,6 +1,7 @@
 import { isProjectPermission, rightThatGives, type Access, type Permission } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 import { DEFAULT_PROJECT, type HostPermission, type User } from '@skep/model';
+import { isPublicAddress } from '@skep/model/node-addresses';
 import { isSessionExpired } from '@skep/orchestrator/control/access';
 import { isCurrentCertificate } from '@skep/orchestrator/control/docker-listener';
 import { isLoginAwaitingEnrollment, mustEnroll } from '@skep/orchestrator/control/second-factor';
@@ -69,7 +70,7 @@ function tokenStatus(tx: ReadTx, { tokenId, name, from }: Principal, nowMs: numb
   if (token.expiresAtMs <= nowMs) {
     return { ended: `the ${title} has expired` };
   }
-  if (isLoginAwaitingEnrollment(tx, token, from)) {
+  if (isLoginAwaitingEnrollment(tx, token, isPublicAddress(from))) {
     return { ended: ENROLLMENT_REQUIRED };
   }
   const owner = tx.get('user', token.ownerId);
@@ -85,7 +86,7 @@ function sessionStatus(tx: ReadTx, { sessionId, userId, from }: Principal, nowMs
   if (session === undefined || user === undefined || isSessionExpired(session, nowMs)) {
     return { ended: 'the session has expired or was revoked; sign in again' };
   }
-  if (mustEnroll(tx, user, from)) {
+  if (mustEnroll(tx, user, isPublicAddress(from))) {
     return { ended: ENROLLMENT_REQUIRED };
   }
   return userStatus(tx, user, user.name);
@@ -98,6 +99,21 @@ function userStatus(tx: ReadTx, user: User | undefined, name: string): AccessSta
   return user.disabled === true
     ? { ended: `the account "${name}" is disabled` }
     : { grants: userGrants(tx, user) };
+}
+
+/**
+ * Checks the credential of a request that may come from the internet, although the principal's address is private.
+ * @throws SwarmError `unauthenticated` for a session or CLI login that only an administrator's password has opened.
+ */
+export function assertValidOnInternet(tx: ReadTx, { userId, tokenId }: Principal): void {
+  const [user, token] = [tx.get('user', userId ?? ''), tx.get('apiToken', tokenId ?? '')];
+  const lacksFactor =
+    token === undefined
+      ? user !== undefined && mustEnroll(tx, user, true)
+      : isLoginAwaitingEnrollment(tx, token, true);
+  if (lacksFactor) {
+    throw new SwarmError('unauthenticated', ENROLLMENT_REQUIRED);
+  }
 }
 
 /** A time at which nothing has expired, for checks after the one that has admitted the principal. */

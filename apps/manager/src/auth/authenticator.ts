@@ -11,7 +11,7 @@ import { requireDockerListener } from '@skep/orchestrator/control/docker-listene
 import type { ReadTx } from '@skep/store';
 import { PEER_HEADER } from '@skep/wire';
 
-import { CERTIFICATE_REVOKED, authorize } from '../access/authorization.ts';
+import { CERTIFICATE_REVOKED, assertValidOnInternet, authorize } from '../access/authorization.ts';
 import { CERTIFICATE_DIGEST_PREFIX, sha256Of } from '../access/credential.ts';
 import {
   NO_PRINCIPAL,
@@ -48,6 +48,9 @@ export class Authenticator {
     }
     const principal = this.#find(request, context);
     if (principal !== undefined) {
+      if (context.isFromInternet) {
+        this.controlPlane.view((tx) => assertValidOnInternet(tx, principal));
+      }
       context.principal = principal;
     }
     return principal;

@@ -42,12 +42,12 @@ export class CredentialChecker {
       this.failures.recordFailedAuthentication(context, defined({ action, user }), reason);
       throw new SwarmError('unauthenticated', 'incorrect username or password');
     }
-    if (isEnrollmentClosed(user, context.publicAddress ?? '', this.clock.nowMs())) {
+    if (isEnrollmentClosed(user, context.isFromInternet, this.clock.nowMs())) {
       const reason = 'correct password from a public address, without a second factor';
       this.failures.recordFailedAuthentication(context, { action, user }, reason);
       throw new SwarmError(
         'failed_precondition',
-        `an administrator needs a second factor to sign in from a public address; to set one up, run "swarm user update --link ${user.name}" as root on a manager, and open the link`,
+        `an administrator needs a second factor to sign in from a public address or at a public host name; to set one up, sign in at a manager's private address, or run "swarm user update --link ${user.name}" as root on a manager, and open the link`,
       );
     }
     return user;

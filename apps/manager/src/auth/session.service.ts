@@ -80,7 +80,7 @@ export class SessionService {
       (tx) => {
         const current = tx.get('user', user.id) ?? user;
         if (
-          mustEnroll(tx, current, context.publicAddress) ||
+          mustEnroll(tx, current, context.isFromInternet) ||
           (current.secondFactor !== undefined && method === undefined)
         ) {
           throw secondFactorNeeded(current);

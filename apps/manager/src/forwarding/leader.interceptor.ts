@@ -39,6 +39,7 @@ import { operationOf } from '../request/endpoint.decorator.ts';
 import { RelayedError } from '../request/relayed-error.ts';
 import {
   FROM_HEADER,
+  INTERNET_HEADER,
   SECURE_HEADER,
   WRITE_ID_HEADER,
   contextOf,
@@ -192,7 +193,7 @@ export class LeaderInterceptor implements NestInterceptor {
   }
 
   async #forwardUnlessLeader(request: Request): Promise<ForwardedResponse | undefined> {
-    const { principal, requestId, from: address, isSecure, isForwarded } = contextOf(request);
+    const { principal, requestId, from: address, isSecure, isForwarded, isFromInternet } = contextOf(request);
     if (isForwarded) {
       if (!this.controlPlane.status().isLeader) {
         throw new SwarmError('not_leader', 'this manager is no longer the leader');
@@ -210,7 +211,7 @@ export class LeaderInterceptor implements NestInterceptor {
           'x-request-id': requestId,
           [FROM_HEADER]: address,
           [SECURE_HEADER]: isSecure ? '1' : '0',
-          ...pickHeader(request, 'x-forwarded-for'),
+          [INTERNET_HEADER]: isFromInternet ? '1' : '0',
           ...pickHeader(request, 'if-match'),
           ...pickHeader(request, 'accept-language'),
           ...pickHeader(request, 'x-requested-with'),

@@ -5,6 +5,7 @@ import type { NextFunction, Request, RequestHandler, Response } from 'express';
 
 import { SwarmError } from '@skep/kernel';
 
+import { nameOfHost } from './internet-client.ts';
 import { contextOf } from './request-context.ts';
 
 /**
@@ -34,7 +35,7 @@ export function httpSafety(hostname: string): RequestHandler {
  * operations.
  */
 export function isForeignHost(headers: IncomingHttpHeaders, hostname: string): boolean {
-  const name = nameOf(headers.host);
+  const name = nameOfHost(headers.host);
   const isOwn =
     name === '' ||
     isIP(name) !== 0 ||
@@ -51,15 +52,9 @@ export function isForeignHost(headers: IncomingHttpHeaders, hostname: string): b
   return !isOwn && !trustedHeaders.some((header) => headers[header] !== undefined);
 }
 
-/** Returns the name in a Host header, without port and brackets. */
-function nameOf(host: string | undefined): string {
-  const match = /^(?:\[([^\]]*)\]|([^:]*))(?::\d*)?$/.exec(host ?? '');
-  return match === null ? 'invalid' : (match[1] ?? match[2] ?? '').toLowerCase().replace(/\.$/, '');
-}
-
 function foreignHost(request: Request, hostname: string): SwarmError {
   return new SwarmError(
     'permission_denied',
-    `host name "${nameOf(request.headers.host)}" is not allowed; use the manager's IP address, localhost or ${hostname}, or a proxy that sends X-Forwarded-Host`,
+    `host name "${nameOfHost(request.headers.host)}" is not allowed; use the manager's IP address, localhost or ${hostname}, or a proxy that sends X-Forwarded-Host`,
   );
 }

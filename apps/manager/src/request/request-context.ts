@@ -10,6 +10,7 @@ import { PROXY_KEY_HEADER } from '@skep/wire';
 
 import type { Principal } from '../access/principal.ts';
 import type { RequestScope } from '../access/request-scope.ts';
+import { suggestsInternet } from './internet-client.ts';
 
 /** The listener that received a request. `local` is the Unix socket, whose users are administrators. */
 export type ListenerKind = 'local' | 'network';
@@ -24,8 +25,8 @@ export interface RequestContext {
   readonly isForwarded: boolean;
   /** The client's address, or the hostname on the local socket. */
   readonly from: string;
-  /** A public address of the client, if it has one. It may be unverified, so use it only to require more. */
-  readonly publicAddress?: string | undefined;
+  /** Whether the client may be on the internet. It can depend on unverified headers, so use it only to require more. */
+  readonly isFromInternet: boolean;
   principal?: Principal;
   /** Set when the request is admitted. */
   scope?: RequestScope;
@@ -45,6 +46,7 @@ export const FORWARD_KEY_HEADER = 'x-skep-forward-key';
 export const FORWARD_KEY = randomBytes(32).toString('hex');
 export const FROM_HEADER = CLIENT_ADDRESS_HEADER;
 export const SECURE_HEADER = 'x-skep-secure';
+export const INTERNET_HEADER = 'x-skep-internet';
 
 /** The console's ID of one write. Unlike a trace ID or `x-request-id`, no proxy replaces it or shares it between requests. */
 export const WRITE_ID_HEADER = 'x-skep-write-id';
@@ -88,18 +90,14 @@ export function openContext(
     isSecure: isForwarded ? request.headers[SECURE_HEADER] === '1' : source.isSecure,
     isForwarded,
     from,
-    publicAddress: [from, ...reportedClients(request)].find(isPublicAddress),
+    isFromInternet:
+      isPublicAddress(from) ||
+      (isLocal
+        ? isForwarded && request.headers[INTERNET_HEADER] === '1'
+        : suggestsInternet(request.headers, request.socket, source.hostname)),
   };
   contexts.set(request, context);
   return context;
-}
-
-/** Returns the addresses that any reverse proxy or load balancer reports. Some add a port. */
-function reportedClients({ headers }: IncomingMessage): string[] {
-  const entries = String(headers['x-forwarded-for'] ?? '').split(',');
-  return entries.map((entry) =>
-    plainAddress(entry.trim().replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2')),
-  );
 }
 
 /** Returns the client's address if the request came through the cluster's own ingress proxy. */

@@ -16,15 +16,15 @@ const BACKOFF = { baseMs: 30_000, maxMs: 3_600_000 };
 
 /**
  * Reports whether a user needs a second factor. With single sign-on, the provider checks the factors. Regardless of the
- * cluster setting, an administrator needs one if the API is on the internet. Behind NAT, only `clientAddress` shows that.
+ * cluster setting, an administrator needs one if the API is on the internet. Behind NAT, only the request shows that.
  */
-export function isSecondFactorRequired(tx: ReadTx, user: User, clientAddress = ''): boolean {
+export function isSecondFactorRequired(tx: ReadTx, user: User, isFromInternet = false): boolean {
   const policy = tx.cluster()?.requireSecondFactor;
   if (user.sso !== undefined) {
     return false;
   }
   return user.role === 'admin'
-    ? (policy ?? 'off') !== 'off' || isPublicAddress(clientAddress) || hasPublicApi(tx)
+    ? (policy ?? 'off') !== 'off' || isFromInternet || hasPublicApi(tx)
     : policy === 'all';
 }
 
@@ -36,24 +36,24 @@ function hasPublicApi(tx: ReadTx): boolean {
 }
 
 /** Reports whether a user lacks a required second factor. The sessions and CLI logins of such a user are invalid. */
-export function mustEnroll(tx: ReadTx, user: User, clientAddress?: string): boolean {
-  return user.secondFactor === undefined && isSecondFactorRequired(tx, user, clientAddress);
+export function mustEnroll(tx: ReadTx, user: User, isFromInternet = false): boolean {
+  return user.secondFactor === undefined && isSecondFactorRequired(tx, user, isFromInternet);
 }
 
-/** Reports whether a password is useless at an address. Otherwise its thief could set up the first factor. */
-export function isEnrollmentClosed(user: User, clientAddress: string, nowMs: number): boolean {
+/** Reports whether a password is useless for a request. Otherwise its thief could set up the first factor. */
+export function isEnrollmentClosed(user: User, isFromInternet: boolean, nowMs: number): boolean {
   return (
     user.role === 'admin' &&
     user.secondFactor === undefined &&
-    isPublicAddress(clientAddress) &&
+    isFromInternet &&
     nowMs >= (user.mayEnrollUntilMs ?? 0)
   );
 }
 
 /** Reports whether a token is a CLI login, or a certificate requested with one, whose owner {@link mustEnroll}. */
-export function isLoginAwaitingEnrollment(tx: ReadTx, token: ApiToken, clientAddress: string): boolean {
+export function isLoginAwaitingEnrollment(tx: ReadTx, token: ApiToken, isFromInternet: boolean): boolean {
   const owner = tx.get('user', token.ownerId);
-  if (owner === undefined || !mustEnroll(tx, owner, clientAddress)) {
+  if (owner === undefined || !mustEnroll(tx, owner, isFromInternet)) {
     return false;
   }
   const { certificate } = token;
@@ -123,13 +123,13 @@ export function addFactor(tx: WriteTx, user: User, input: AddFactorInput): User 
 }
 
 /** @throws SwarmError `not_found`, or `failed_precondition` for the last factor of a user who must have one. */
-export function requireRemovableFactor(tx: ReadTx, user: User, id: string, clientAddress: string): Factor {
+export function requireRemovableFactor(tx: ReadTx, user: User, id: string, isFromInternet: boolean): Factor {
   const factors = user.secondFactor?.factors ?? [];
   const factor = factors.find((each) => each.id === id);
   if (factor === undefined) {
     throw new SwarmError('not_found', `second factor ${id} not found`);
   }
-  if (factors.length === 1 && isSecondFactorRequired(tx, user, clientAddress)) {
+  if (factors.length === 1 && isSecondFactorRequired(tx, user, isFromInternet)) {
     throw new SwarmError(
       'failed_precondition',
       'the cluster requires a second factor; add another one before you remove the last',
@@ -139,8 +139,8 @@ export function requireRemovableFactor(tx: ReadTx, user: User, id: string, clien
 }
 
 /** Removes a factor and returns it. The recovery codes are removed with the last one. */
-export function removeFactor(tx: WriteTx, user: User, id: string, clientAddress: string): Factor {
-  const removed = requireRemovableFactor(tx, user, id, clientAddress);
+export function removeFactor(tx: WriteTx, user: User, id: string, isFromInternet: boolean): Factor {
+  const removed = requireRemovableFactor(tx, user, id, isFromInternet);
   const state = requireSecondFactor(user);
   const factors = state.factors.filter((factor) => factor !== removed);
   store(tx, user, factors.length === 0 ? undefined : { ...state, factors });

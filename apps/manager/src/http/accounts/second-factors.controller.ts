@@ -57,12 +57,14 @@ export class SecondFactorsController {
   }
 
   @Handles('listSecondFactors')
-  list(@From() caller: Caller): ResponseOf<'listSecondFactors'> {
+  list(@From() caller: Caller, @Req() request: Request): ResponseOf<'listSecondFactors'> {
     const user = this.#accountOf(caller);
     return {
       factors: (user.secondFactor?.factors ?? []).map(toFactorView),
       recoveryCodesLeft: user.secondFactor?.recoveryCodeSha256s.length ?? 0,
-      isRequired: this.controlPlane.view((tx) => isSecondFactorRequired(tx, user, caller.principal.from)),
+      isRequired: this.controlPlane.view((tx) =>
+        isSecondFactorRequired(tx, user, contextOf(request).isFromInternet),
+      ),
     };
   }
 
@@ -85,14 +87,16 @@ export class SecondFactorsController {
   async remove(
     @Input() { params, body }: RequestOf<'removeSecondFactor'>,
     @From() caller: Caller,
+    @Req() request: Request,
   ): Promise<ResponseOf<'removeSecondFactor'>> {
     const user = this.#accountOf(caller);
-    this.controlPlane.view((tx) => requireRemovableFactor(tx, user, params.factor, caller.principal.from));
+    const { isFromInternet } = contextOf(request);
+    this.controlPlane.view((tx) => requireRemovableFactor(tx, user, params.factor, isFromInternet));
     await this.#reauthenticate(user, body, caller);
     const { rev } = await this.writer.write<Factor>(
       caller,
       { action: 'secondFactor.remove', target: userTarget(user), detail: describeFactor },
-      (tx) => removeFactor(tx, resolveUser(tx, user.id), params.factor, caller.principal.from),
+      (tx) => removeFactor(tx, resolveUser(tx, user.id), params.factor, isFromInternet),
     );
     return { rev };
   }
