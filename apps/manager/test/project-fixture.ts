@@ -207,6 +207,7 @@ export class ProjectFixture {
     const image = { createdAtMs: 1, architecture: 'amd64', os: 'linux', labels: {}, digests: [], layers: [] };
     const volume = { driver: 'local', createdAtMs: 1, labels: {} };
     return {
+      resolveImage: { digest: `sha256:${'f'.repeat(64)}` },
       containers: tasks.map((task) => ({
         ...{
           id: task.id,

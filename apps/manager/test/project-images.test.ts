@@ -87,6 +87,25 @@ test.each(['production', 'default'])('%s cannot use an image of staging by diges
   expect(await create(project, 'short', { image: 'ab' })).toMatchObject({ image: 'ab:latest' });
 });
 
+test('an old build stays private after it has lost its tags and services', async () => {
+  const image = {
+    id: digest('6'),
+    manifest: digest('7'),
+    names: [],
+    digests: [],
+    platform: '',
+    sizeBytes: 1,
+  };
+  const formerRepositories = ['docker.io/library/staging--old'];
+  fixture.cluster.first.imageIndex.record('one', { t: 'images', images: [{ ...image, formerRepositories }] });
+  for (const project of ['production', 'default']) {
+    for (const each of [`x@${digest('7')}`, '6'.repeat(12)]) {
+      await expect(create(project, 'old', { image: each })).rejects.toThrow('belongs to another project');
+    }
+  }
+  await create('staging', 'old', { image: `staging--old:1@${digest('7')}` });
+});
+
 test('an image name does not reveal to a member whether a project exists', async () => {
   for (const image of ['staging--app:1', 'absent--app:1']) {
     await expect(create('production', 'probe', { image })).rejects.toThrow('is outside project production');

@@ -18,6 +18,8 @@ export const NodeImage = z.object({
    * Fully qualified repo digests: `docker.io/library/app@sha256:…`. Empty if no registry is known to have the image.
    */
   digests: z.array(z.string().max(1024)).max(1000),
+  /** The repositories in which an image without tags and repo digests had a name. They show its project. */
+  formerRepositories: z.array(z.string().max(1024)).max(1000).optional(),
   /** For example `linux/amd64`. */
   platform: z.string().max(100),
   sizeBytes: z.int().nonnegative(),

@@ -25,11 +25,14 @@ export function toNodeImage(
   const bounded = (each: readonly string[]): string[] =>
     each.filter((name) => name.length <= NAME_LENGTH_MAX).slice(0, NAMES_MAX);
   const createdAtMs = Date.parse(config.created);
+  const tags = names.all.filter((name) => !name.includes('@'));
+  const isUnnamed = tags.length + names.registry.length === 0 && image.repositories.length > 0;
   return {
+    ...(isUnnamed ? { formerRepositories: bounded(image.repositories) } : {}),
     ...(Number.isNaN(createdAtMs) ? {} : { createdAtMs }),
     id: image.id,
     manifest: image.manifestDigest,
-    names: bounded(names.all.filter((name) => !name.includes('@'))),
+    names: bounded(tags),
     digests: bounded(names.registry),
     platform: formatPlatform(normalizePlatform(config)),
     sizeBytes: manifest.layers.reduce((sum, { size }) => sum + size, manifest.config.size),

@@ -12,14 +12,9 @@ import {
   type RegistryCredentials,
   type ServiceSpec,
 } from '@skep/model';
-import {
-  hasForeignCredentials,
-  hasImageAccess,
-  recordImageAccess,
-  repositoryOf,
-} from '@skep/orchestrator/control/image-access';
+import { hasImageAccess, recordImageAccess, repositoryOf } from '@skep/orchestrator/control/image-access';
 import { admissionNotes } from '@skep/orchestrator/control/quota';
-import { completeState, hasProjects, projectOf, type ReadTx, type WriteTx } from '@skep/store';
+import { hasProjects, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import { isAccessDenied, type RegistryQueries } from './registry-queries.ts';
 
@@ -98,7 +93,7 @@ export class ImageAccess {
         recordImageAccess(tx, project, image);
         return [];
       }
-      const cause = denialOf(completeState(tx), claim, result?.error);
+      const cause = denialOf(claim, result?.error);
       const message = `${spec.name} uses the image ${image}, to which project ${project} has no access: ${cause ?? ''}`;
       return cause === undefined
         ? []
@@ -146,8 +141,11 @@ function subjectOf(
   return isId || isBuilt || hasImageAccess(tx, project, image) ? undefined : repository;
 }
 
-/** Without a response, an image passes only if nobody else has it or can pull it. Its tasks then ask the registry. */
-function denialOf(tx: ReadTx, { project, image, isOnNodes }: Claim, error: unknown): string | undefined {
+/**
+ * A failed request denies even an image that no node has, because another project may pull it later. Only a plan can
+ * skip the request.
+ */
+function denialOf({ project, image, isOnNodes }: Claim, error: unknown): string | undefined {
   const { registry } = imageRepositoryOf(image);
   if (imageIdPrefixOf(image) !== undefined) {
     return 'specify an image from a registry by its name';
@@ -158,7 +156,5 @@ function denialOf(tx: ReadTx, { project, image, isOnNodes }: Claim, error: unkno
   if (error === undefined) {
     return isOnNodes ? `the registry ${registry} has not confirmed it yet` : undefined;
   }
-  return isOnNodes || hasForeignCredentials(tx, project, image)
-    ? `the registry ${registry} must confirm it once, and the request failed: ${errorMessage(error)}`
-    : undefined;
+  return `the registry ${registry} must confirm it once, and the request failed: ${errorMessage(error)}`;
 }

@@ -38,7 +38,7 @@ export function recordImageAccess(tx: WriteTx, project: string, image: string): 
 }
 
 /** Whether the cluster stores credentials for an image that are not available to a project, so that the image may be private. */
-export function hasForeignCredentials(tx: ReadTx, project: string, image: string): boolean {
+function hasForeignCredentials(tx: ReadTx, project: string, image: string): boolean {
   const shared = credentialsFor(tx, { serviceId: '', project, image });
   return allCredentialsFor(tx, image).some((login) =>
     login.serviceId === undefined

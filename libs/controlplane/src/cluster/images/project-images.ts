@@ -64,7 +64,7 @@ export function imagesByContent({ tx, index }: Pick<Lookup, 'tx' | 'index'>, ima
   return name.digest === undefined ? [] : index.copiesOf(name).map((copy) => copy.image);
 }
 
-/** An image belongs to the projects of its tags. After a newer build has taken those, the services that run it decide. */
+/** An image belongs to the projects of its tags. After a newer build has taken those, its earlier names and its services decide. */
 function assertNotForeign(lookup: Lookup, image: string): void {
   const { tx, project } = lookup;
   const found = imagesByContent(lookup, image);
@@ -72,7 +72,7 @@ function assertNotForeign(lookup: Lookup, image: string): void {
     return;
   }
   const manifests = new Set(found.map(({ manifest }) => manifest));
-  const tags = found.flatMap(({ names }) => names);
+  const tags = found.flatMap(({ names, formerRepositories = [] }) => [...names, ...formerRepositories]);
   const pinned = (): string[] =>
     tx
       .list('service')
@@ -105,6 +105,13 @@ function resolveImage(lookup: Lookup, image: string): string {
     }
     // Without a tag, a node that has no image of this name would take any image whose ID starts with it.
     return `${image}:latest`;
+  }
+  // Another project could pull an image with this ID later.
+  if (id !== undefined && imagesByContent(lookup, image).length === 0) {
+    throw invalidField(
+      FIELD,
+      `no node has the image ID ${image}; specify an image from a registry by its name`,
+    );
   }
   assertNotForeign(lookup, image);
   return image;

@@ -4,7 +4,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { readTextIfPresent, writeFileAtomically } from '@skep/io/fs';
 import { WriteRetry } from '@skep/io/write-retry';
 import { SwarmError, unwrap } from '@skep/kernel';
-import { z } from 'zod';
+import type { z } from 'zod';
 import type { Digest } from '../../core/digest.ts';
 import { parseImageConfig, type ImageConfig } from '../../core/image-config.ts';
 import { parseManifest, type ImageManifest } from '../../core/manifest.ts';
@@ -19,32 +19,11 @@ import {
 import { ArchivePool } from '../archive/archive-pool.ts';
 import { describeDiskError } from '../archive/no-space.ts';
 import { ContentStore } from './content-store.ts';
+import { fileSchema, withRepositories, type convertedLayerSchema } from './image-list.ts';
 import { LayerStore, chainIds, type UnpackedLayer } from './layer-store.ts';
-import {
-  ReferenceTable,
-  digestSchema,
-  referenceTargetSchema,
-  type ReferenceTarget,
-} from './reference-table.ts';
+import { ReferenceTable, type ReferenceTarget } from './reference-table.ts';
 
 const ID_PREFIX_PATTERN = /^(?:sha256:)?([0-9a-f]{1,64})$/;
-
-const convertedLayerSchema = z.object({ diffId: digestSchema, digest: digestSchema, size: z.int() });
-
-const fileSchema = z.object({
-  version: z.literal(1),
-  images: z.record(
-    z.string(),
-    z.object({
-      manifestDigest: digestSchema,
-      taggedAtMs: z.number(),
-      usedAtMs: z.number().optional(),
-      isAnonymous: z.boolean().optional(),
-    }),
-  ),
-  references: z.record(z.string(), referenceTargetSchema),
-  convertedLayers: z.record(z.string(), convertedLayerSchema).default({}),
-});
 
 /** An image in the local store. */
 export interface StoredImage {
@@ -54,6 +33,8 @@ export interface StoredImage {
   readonly manifest: ImageManifest;
   readonly config: ImageConfig;
   readonly taggedAtMs: number;
+  /** The repositories in which it has or had a name. */
+  readonly repositories: readonly string[];
 }
 
 /** A full reference to assign to an image. */
@@ -247,6 +228,9 @@ export class ImageStore {
     } else if (!this.#images.has(stored.id)) {
       this.#anonymous.add(stored.id);
     }
+    const names = image.references.map(({ name }) => name);
+    const repositories = withRepositories(this.#images.get(stored.id)?.repositories ?? [], names);
+    stored = { ...stored, repositories };
     this.#images.set(stored.id, stored);
     this.markUsed(stored.id);
     for (const { name, ...target } of image.references) {
@@ -269,7 +253,8 @@ export class ImageStore {
       throw new SwarmError('not_found', `No such image: ${imageId}`);
     }
     this.#references.set(name, { imageId, digest: image.manifestDigest, ...target });
-    this.#images.set(imageId, { ...image, taggedAtMs: Date.now() });
+    const repositories = withRepositories(image.repositories, [name]);
+    this.#images.set(imageId, { ...image, repositories, taggedAtMs: Date.now() });
     this.#anonymous.delete(imageId);
     this.markUsed(imageId);
     await this.#save();
@@ -430,7 +415,7 @@ export class ImageStore {
     }
     const id = manifest.config.digest;
     const config = unwrap(parseImageConfig(await this.content.readDocument(id)));
-    return { id, manifestDigest, manifest, config, taggedAtMs };
+    return { id, manifestDigest, manifest, config, taggedAtMs, repositories: [] };
   }
 
   async #load(): Promise<void> {
@@ -445,11 +430,11 @@ export class ImageStore {
         `${this.#file} is corrupt; move it away to start with an empty image list`,
       );
     }
-    for (const [id, { manifestDigest, taggedAtMs, usedAtMs, isAnonymous }] of Object.entries(
+    for (const [id, { manifestDigest, taggedAtMs, usedAtMs, isAnonymous, repositories }] of Object.entries(
       parsed.data.images,
     )) {
       try {
-        this.#images.set(id, await this.#read(manifestDigest, taggedAtMs));
+        this.#images.set(id, { ...(await this.#read(manifestDigest, taggedAtMs)), repositories });
         // Earlier releases did not store the last use, which may have been a moment ago.
         this.#usedAtMs.set(id, usedAtMs ?? Date.now());
         this.#hasUnsavedUse ||= usedAtMs === undefined;
@@ -467,8 +452,10 @@ export class ImageStore {
       this.convertedLayers.set(key, layer);
     }
     for (const [name, target] of Object.entries(parsed.data.references)) {
-      if (this.#images.has(target.imageId) && parseReferenceParts(name).ok) {
+      const image = this.#images.get(target.imageId);
+      if (image !== undefined && parseReferenceParts(name).ok) {
         this.#references.set(name, target);
+        this.#images.set(image.id, { ...image, repositories: withRepositories(image.repositories, [name]) });
       }
     }
   }
@@ -483,9 +470,9 @@ export class ImageStore {
   #write(): Promise<void> {
     return this.#saving.run(() => {
       this.#hasUnsavedUse = false;
-      const images = this.list().map(({ id, manifestDigest, taggedAtMs }) => {
+      const images = this.list().map(({ id, manifestDigest, taggedAtMs, repositories }) => {
         const use = { usedAtMs: this.usedAtMs(id), ...(this.isAnonymous(id) ? { isAnonymous: true } : {}) };
-        return [id, { manifestDigest, taggedAtMs, ...use }] as const;
+        return [id, { manifestDigest, taggedAtMs, repositories, ...use }] as const;
       });
       const file = {
         version: 1,

@@ -58,6 +58,17 @@ test.each([
   await expect(load(blobs)).rejects.toMatchObject({ code: 'invalid_argument' });
 });
 
+test('an image keeps the repository of a tag that it has lost, also after a restart', async () => {
+  const newer = buildImage({ layers: [[{ path: 'file', type: 'file', content: 'y' }]] });
+  for (const each of [image, newer]) {
+    const archive = Readable.from([buildArchive(each, ['registry.test:5000/app:1'])]);
+    await loadImages({ store, archive, scratchRoot: root, platform });
+  }
+  await store.close();
+  store = await ImageStore.open(join(root, 'store'));
+  expect(store.findManifest(image.manifestDigest)?.repositories).toEqual(['registry.test:5000/app']);
+});
+
 describe('a multi-platform archive', () => {
   const layers = [[{ path: 'file', type: 'file' as const, content: 'x' }]];
   const [amd64, arm64] = ['amd64', 'arm64'].map((architecture) =>
