@@ -1,6 +1,10 @@
+import { generateKeyPairSync } from 'node:crypto';
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
+import { imagesOf } from '@skep/model';
+import { imageDigestOf, withTagDigests } from '@skep/orchestrator';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import { deferredDefaultsOf } from '@skep/orchestrator/control/deferred-defaults';
 
@@ -14,7 +18,7 @@ const credentials = { username: 'ada', password: 'secret' };
 let isReachable = true;
 
 beforeAll(async () => {
-  await fixture.start(['red', 'blue', 'green']);
+  await fixture.start(['red', 'blue', 'green', 'signed']);
   const { first } = fixture.cluster;
   first.logins.credentialsOf = (serviceId, image, project) =>
     Promise.resolve(
@@ -98,6 +102,15 @@ test('the access is checked once, and again after the sharing has ended', async 
   await expect(create('red', 'third')).rejects.toThrow('denied it');
 });
 
+test('an image that no node has yet needs the confirmation too', async () => {
+  const image = 'other.test/later:1';
+  await expect(create('blue', 'later', image)).rejects.toThrow('must confirm it once');
+  isReachable = false;
+  await expect(create('blue', 'later', image)).rejects.toThrow('must confirm it once');
+  isReachable = true;
+  await expect(create('blue', 'later', 'b'.repeat(12))).rejects.toThrow('by its name');
+});
+
 test('credentials that are sent with a service count', async () => {
   await create('blue', 'app', IMAGE, { registryLogin: credentials });
 });
@@ -118,4 +131,35 @@ test('a stored service keeps the credentials of the cluster until its next deplo
     fixture.root('green').call('patchService', { params: { service: 'old' }, body: { ...body } });
   await patch({ mode: { replicas: 2 } });
   await expect(patch({ labels: { a: 'b' } })).rejects.toThrow('project green has no access');
+});
+
+test('signing keys pin a service that never ran, its image mounts and its pre_start steps', async () => {
+  const [image = '', mount = '', step = ''] = ['a', 'b', 'c'].map((tag) => `registry.test/private:${tag}`);
+  const container = {
+    image,
+    imageMounts: [{ image: mount, target: '/mount' }],
+    hooks: { preStart: [{ image: step, command: ['true'] }] },
+  };
+  await login(['signed']);
+  const { item } = await create('signed', 'app', image, { task: { container } });
+  const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const quota = { signingKeys: [publicKey.export({ type: 'spki', format: 'pem' }).toString()] };
+  const setKeys = () =>
+    fixture.root('default').call('setProjectQuota', { params: { project: 'signed' }, body: { quota } });
+  await setKeys();
+  await fixture.root('signed').call('restartService', { params: { service: 'app' } });
+  fixture.cluster.first.view((tx) => {
+    const service = tx.get('service', item.id)!;
+    expect(imageDigestOf(service)).toBe(DIGEST);
+    expect(imagesOf(withTagDigests(tx, service, service.spec.task.container)).slice(1)).toEqual([
+      `${mount}@${DIGEST}`,
+      `${step}@${DIGEST}`,
+    ]);
+  });
+
+  fixture.cluster.commit((tx) => {
+    const { spec } = tx.get('service', item.id)!;
+    tx.patch('service', item.id, { spec: { ...spec, task: { container: { image: 'other.test/gone:1' } } } });
+  });
+  await expect(setKeys()).rejects.toThrow('signing keys need a digest for the image other.test/gone:1');
 });

@@ -180,7 +180,13 @@ export {
   type Hold,
 } from './failover/plan-failover.ts';
 export { startGate } from './failover/start-gates.ts';
-export { digestSettingsOf, imageDigestOf, imageOfTask, recordImageDigest } from './tasks/image-digests.ts';
+export {
+  digestSettingsOf,
+  imageDigestOf,
+  imageOfTask,
+  recordImageDigest,
+  withTagDigests,
+} from './tasks/image-digests.ts';
 export { defaultDeadlineMs } from './reconciler/update-failure.ts';
 export { DEFAULT_DEADLINE_MS, ownDeadlineMs } from './tasks/update-deadline.ts';
 export { syncDefaultOrder } from './routes/default-order.ts';

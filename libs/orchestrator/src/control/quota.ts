@@ -8,6 +8,7 @@ export { admissionNotes } from '../quota/notes.ts';
 export { isProjectNode, quotaOfName } from '../quota/project-nodes.ts';
 export { isFromRegistries, type ImageFacts } from '../quota/spec-rules.ts';
 export { quotaStatusOf, quotaStatuses } from '../quota/status.ts';
+export { floatingTagsOf, pinFloatingTags } from '../tasks/image-digests.ts';
 
 /**
  * Replaces the quota of a project. An empty one removes it. Nothing that runs is stopped.

@@ -1,7 +1,7 @@
 import { imagesOf, retainedSpecs, type GoodStackRevision } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { imageDigestOf } from './image-digests.ts';
+import { imageDigestOf, tagDigestOf } from './image-digests.ts';
 
 export function goodStackRevisions(tx: ReadTx): GoodStackRevision[] {
   return tx.list('stack').flatMap(({ releases }) => releases?.good ?? []);
@@ -15,7 +15,10 @@ export function retainedImages(
     retainedSpecs(service).flatMap((spec) =>
       imagesOf(spec.task.container).map((image) => ({
         image,
-        digest: image === spec.task.container.image ? imageDigestOf(service, spec) : undefined,
+        digest:
+          image === spec.task.container.image
+            ? imageDigestOf(service, spec)
+            : tagDigestOf(tx, service, image),
       })),
     ),
   );

@@ -1,13 +1,17 @@
 import { defined, encodeCbor, sha256Hex, memoizeByObject } from '@skep/kernel';
 import {
   compareTaskStates,
+  imagesOf,
   isTerminalState,
   isUpdatePaused,
+  liveSpecs,
+  mapImages,
   originServiceIdOf,
   pinnedDigestOf,
   retainedSpecs,
   serviceOfTask,
   type Cluster,
+  type ContainerSpec,
   type Service,
   type ServiceSpec,
   type Task,
@@ -25,7 +29,6 @@ type Settings = Pick<Cluster, 'pinDigests'> | undefined;
 const RECENT_MAX = 10;
 const HASH_LENGTH = 16;
 
-/** Thousands of tasks can share one spec object. */
 /**
  * Digests are keyed by content, so whatever restores a spec also restores its digest. Tasks that an update keeps have
  * the same hash as those that it creates. A static VIP and the placement do not count.
@@ -57,6 +60,61 @@ const requiresSignatures = (tx: ReadTx, { spec }: Service): boolean =>
 /** Returns the settings that decide whether a service follows its tag. */
 export const digestSettingsOf = (tx: ReadTx, service: Service | undefined): Settings =>
   service !== undefined && requiresSignatures(tx, service) ? { pinDigests: true } : tx.cluster();
+
+/** Returns the tags of image mounts and `pre_start` steps. They have no digest of a revision. */
+function otherTagsOf({ container }: TaskSpec): string[] {
+  const mounted = (container.imageMounts ?? []).map(({ image }) => image);
+  return [...mounted, ...imagesOf(container).slice(1)].filter((image) => pinnedDigestOf(image) === undefined);
+}
+
+const tagHashOf = (tag: string): string => sha256Hex(encodeCbor(tag)).slice(0, HASH_LENGTH);
+
+/** Returns the digest at which the signing keys of a project hold the tag of an image mount or `pre_start` step. */
+export function tagDigestOf(tx: ReadTx, service: Service, tag: string): string | undefined {
+  return requiresSignatures(tx, service)
+    ? service.imageDigests?.find(({ specHash }) => specHash === tagHashOf(tag))?.digest
+    : undefined;
+}
+
+/** Adds the digests of {@link tagDigestOf} to the images of a container. Returns the same object if there are none. */
+export function withTagDigests(tx: ReadTx, service: Service, container: ContainerSpec): ContainerSpec {
+  const pinned = (image: string): string => {
+    const digest = tagDigestOf(tx, service, image);
+    return digest === undefined ? image : `${image}@${digest}`;
+  };
+  return imagesOf(container).some((image) => pinned(image) !== image)
+    ? mapImages(container, pinned)
+    : container;
+}
+
+/** Returns the tags that new tasks of a service would resolve, each with the key under which its digest is stored. */
+export function floatingTagsOf(
+  tx: ReadTx,
+  service: Service,
+): { readonly tag: string; readonly key: string }[] {
+  return liveSpecs(service).flatMap((spec) => [
+    ...(imageDigestOf(service, spec) === undefined
+      ? [{ tag: spec.task.container.image, key: specHashOf(spec.task) }]
+      : []),
+    ...otherTagsOf(spec.task)
+      .filter((tag) => tagDigestOf(tx, service, tag) === undefined)
+      .map((tag) => ({ tag, key: tagHashOf(tag) })),
+  ]);
+}
+
+/** Pins the floating tags of a service for which `digestOf` returns a digest. Call it before signing keys are set. */
+export function pinFloatingTags(
+  tx: WriteTx,
+  service: Service,
+  digestOf: (tag: string) => string | undefined,
+): void {
+  for (const { tag, key } of floatingTagsOf(tx, service)) {
+    const digest = digestOf(tag);
+    if (digest !== undefined) {
+      storeEntry(tx, tx.get('service', service.id) ?? service, { specHash: key, digest });
+    }
+  }
+}
 
 /** Without `pinDigests`, the current revision follows its tag until an update or a rollback supersedes it. */
 function isPinned(service: Service, entry: RevisionDigest, cluster: Settings): boolean {
@@ -131,7 +189,9 @@ function storeEntry(tx: WriteTx, service: Service, entry: RevisionDigest): void 
 }
 
 function withEntry(service: Service, entry: RevisionDigest): RevisionDigest[] {
-  const retained = new Set(retainedSpecs(service).map(({ task }) => specHashOf(task)));
+  const retained = new Set(
+    retainedSpecs(service).flatMap(({ task }) => [specHashOf(task), ...otherTagsOf(task).map(tagHashOf)]),
+  );
   const others = (service.imageDigests ?? []).filter(({ specHash }) => specHash !== entry.specHash);
   return [entry, ...others].filter(({ specHash }, index) => index < RECENT_MAX || retained.has(specHash));
 }

@@ -16,6 +16,7 @@ import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { isSigningKey } from '../../planning/cosign.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
+import { TagPins } from './tag-pins.ts';
 
 const VIOLATIONS_MAX = 100;
 
@@ -45,6 +46,7 @@ export class QuotasController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
+    @Inject(TagPins) private readonly tags: TagPins,
   ) {}
 
   @Handles('getProjectQuota')
@@ -58,6 +60,7 @@ export class QuotasController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'setProjectQuota'>> {
     assertSigningKeys(quota);
+    const pinTags = quota.signingKeys === undefined ? undefined : await this.tags.prepare(project);
     const { rev, value } = await this.writer.write<{ readonly before: QuotaView; readonly after: QuotaView }>(
       caller,
       {
@@ -73,6 +76,7 @@ export class QuotasController {
             `the quota of project ${project} has changed since it was read; try again`,
           );
         }
+        pinTags?.(tx);
         setProjectQuota(tx, project, quota);
         return { before, after: viewOf(tx, project) };
       },

@@ -1,6 +1,8 @@
 import { Module } from '@nestjs/common';
 
+import { PlanningModule } from '../../planning/planning.module.ts';
 import { QuotasController } from './quotas.controller.ts';
+import { TagPins } from './tag-pins.ts';
 
-@Module({ controllers: [QuotasController] })
+@Module({ imports: [PlanningModule], controllers: [QuotasController], providers: [TagPins] })
 export class QuotasModule {}

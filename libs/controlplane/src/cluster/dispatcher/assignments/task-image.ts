@@ -1,5 +1,5 @@
 import { originServiceIdOf, sessionSupports, type Task } from '@skep/model';
-import { digestSettingsOf, imageOfTask } from '@skep/orchestrator';
+import { digestSettingsOf, imageOfTask, withTagDigests } from '@skep/orchestrator';
 import type { WireTask } from '@skep/wire';
 
 import type { AssignmentView } from './assignment-view.ts';
@@ -8,11 +8,11 @@ import type { AssignmentView } from './assignment-view.ts';
 export function withRevisionDigest(view: AssignmentView, task: Task, sessionLevel: number): WireTask {
   const service = view.tx.get('service', originServiceIdOf(task));
   const { image, digestRequest } = imageOfTask(service, task, digestSettingsOf(view.tx, service));
-  if (digestRequest !== undefined && sessionSupports(sessionLevel, 'digestReports')) {
-    return { ...task, digestRequest };
-  }
   const { spec } = task;
-  return image === spec.container.image
-    ? task
-    : { ...task, spec: { ...spec, container: { ...spec.container, image } } };
+  const own = image === spec.container.image ? spec.container : { ...spec.container, image };
+  const container = service === undefined ? own : withTagDigests(view.tx, service, own);
+  const pinned = container === spec.container ? task : { ...task, spec: { ...spec, container } };
+  return digestRequest !== undefined && sessionSupports(sessionLevel, 'digestReports')
+    ? { ...pinned, digestRequest }
+    : pinned;
 }
