@@ -36,7 +36,9 @@ test("the password of a remote build context reaches the server, but not git's a
   const directory = mkdtempSync(join(tmpdir(), 'skep-git-'));
   try {
     const source = { repository: `http://me:${password}%40@${host}/app.git`, reference: '', directory: '' };
-    await expect(fetchGitSource(source, directory, undefined)).rejects.toThrow(/not found/);
+    await expect(fetchGitSource(source, directory, { checkAddress: () => undefined })).rejects.toThrow(
+      /not found/,
+    );
     expect(seen.authorization).toBe(`Basic ${btoa(`me:${password}@`)}`);
     expect(seen.commandLines).toContain(`${host}/app.git`);
     expect(seen.commandLines).not.toContain(password);

@@ -1,20 +1,65 @@
 import { readFile } from 'node:fs/promises';
 import { unescape as percentDecode } from 'node:querystring';
 
+import { limitedGit, withDiskLimit } from '@skep/io/git-limits';
+import { GitProxy, type AddressCheck } from '@skep/io/git-proxy';
 import { run as runProgram } from '@skep/io/process';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { GitSource } from './git-url.ts';
 
 const STDERR_BYTES_MAX = 1000;
 const STALL_SECONDS = 300;
+/** As for a context that is uploaded to a manager. */
+const DISK_BYTES_MAX = 16 * 1024 ** 3;
+const TIMEOUT_MS = 3_600_000;
+
+interface FetchOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Applies to every HTTP connection, also of redirects and submodules, unless `environment` sets a proxy. */
+  readonly checkAddress: AddressCheck;
+  readonly environment?: Readonly<Record<string, string>>;
+}
 
 /** Fetches one commit of a repository into `directory`, with its submodules, and returns the commit's id. */
 export async function fetchGitSource(
   source: GitSource,
   directory: string,
-  signal: AbortSignal | undefined,
-  extraEnvironment: Readonly<Record<string, string>> = {},
+  { signal, checkAddress, environment }: FetchOptions,
+): Promise<string> {
+  const proxy = await GitProxy.start(checkAddress);
+  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  try {
+    return await withDiskLimit(directory, DISK_BYTES_MAX, (exceeded) =>
+      fetchCommit(source, directory, AbortSignal.any([exceeded, timeout, signal ?? timeout]), {
+        all_proxy: proxy.url,
+        ...environment,
+      }),
+    );
+  } catch (error: unknown) {
+    if (signal?.aborted === true) {
+      throw new SwarmError('cancelled', 'the build was cancelled');
+    }
+    if (timeout.aborted) {
+      throw new SwarmError('deadline_exceeded', 'failed to fetch the git repository within 1 hour');
+    }
+    const { failure } = proxy;
+    if (typeof failure === 'string') {
+      const step = failure === 'resolve' ? 'resolve the name of' : 'connect to';
+      const message = `${errorMessage(error)} (cannot ${step} the server)`;
+      throw new SwarmError('failed_precondition', message, { cause: error });
+    }
+    throw failure ?? error;
+  } finally {
+    proxy.close();
+  }
+}
+
+async function fetchCommit(
+  source: GitSource,
+  directory: string,
+  signal: AbortSignal,
+  extraEnvironment: Readonly<Record<string, string>>,
 ): Promise<string> {
   const { repository, environment } = splitCredentials(source.repository);
   const run = (...args: readonly string[]): Promise<void> =>
@@ -65,13 +110,12 @@ function splitCredentials(repository: string): { repository: string; environment
 /** Runs git without the host's configuration, prompts or hooks. */
 async function git(
   args: readonly string[],
-  signal: AbortSignal | undefined,
+  signal: AbortSignal,
   environment: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  signal?.throwIfAborted();
   const { exitCode, stderr } = await runProgram(
     'setpriv',
-    ['--pdeathsig', 'KILL', '--', 'git', '-c', 'core.hooksPath=/dev/null', ...args],
+    limitedGit(['-c', 'core.hooksPath=/dev/null', ...args], DISK_BYTES_MAX),
     {
       signal,
       discard: 'stdout',
@@ -89,9 +133,7 @@ async function git(
       // Git's transport processes would outlive git itself.
       killGroup: true,
     },
-  ).catch((error: unknown) => {
-    throw signal?.aborted === true ? new SwarmError('cancelled', 'the build was cancelled') : error;
-  });
+  );
   if (exitCode !== 0) {
     throw new SwarmError('failed_precondition', describeFailure(exitCode, stderr.slice(-STDERR_BYTES_MAX)));
   }

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import { lookup } from 'node:dns/promises';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 
+import { checkedAddresses } from '@skep/io/git-proxy';
 import { proxyFor } from '@skep/io/proxy';
 import { SwarmError, present, unwrap } from '@skep/kernel';
 import { resolveInRoot, setFileTime, statOf } from '@skep/oci/confined';
@@ -90,9 +90,12 @@ export async function checkOut(
     );
   }
   const source = parseGitUrl(url);
-  await checkGitHost(build, source.repository);
   const root = workspace.newDirectory();
-  const commit = await fetchGitSource(source, root, signal, await gitEnvironment(build, source.repository));
+  const commit = await fetchGitSource(source, root, {
+    signal,
+    checkAddress: downloadCheckOf(build),
+    environment: await gitEnvironment(build, source.repository),
+  });
   const expected = [checksum, source.checksum ?? ''].find((prefix) => !commit.startsWith(prefix));
   if (expected !== undefined) {
     throw new SwarmError('failed_precondition', `expected checksum to match ${expected}, got ${commit}`);
@@ -114,22 +117,18 @@ export async function checkOut(
   };
 }
 
-/** A name that this host cannot resolve is left to Git, which may use an HTTP proxy. */
-async function checkGitHost(build: Build, repository: string): Promise<void> {
-  const url = URL.parse(repository);
-  if (url?.protocol.startsWith('http') === true) {
-    const found = await lookup(url.hostname.replace(/^\[|\]$/g, ''), { all: true }).catch(() => []);
-    found.forEach(({ address }) => downloadCheckOf(build)(url.host, address));
-  }
-}
-
 /** Git uses the agent of `--ssh default`, and the secrets `GIT_AUTH_HEADER` and `GIT_AUTH_TOKEN`. */
 async function gitEnvironment(build: Build, repository: string): Promise<Record<string, string>> {
   const { secret, sshAgent } = build.request;
   const url = URL.parse(repository);
   if (url?.protocol.startsWith('http') === true) {
     const proxy = proxyFor(url, build.registries.proxies ?? {}) ?? '';
-    const environment = { http_proxy: proxy, https_proxy: proxy };
+    const environment: Record<string, string> = {};
+    if (proxy !== '') {
+      // The proxy makes all connections, and may resolve names that this host cannot.
+      await checkedAddresses(url.hostname, downloadCheckOf(build));
+      environment['all_proxy'] = proxy;
+    }
     for (const id of [`HEADER.${url.host}`, `TOKEN.${url.host}`, 'HEADER', 'TOKEN']) {
       const value = new TextDecoder().decode(await secret?.(`GIT_AUTH_${id}`)).trim();
       if (value !== '') {

@@ -1,4 +1,5 @@
 import type { BuildEvent } from '@skep/contract';
+import type { AddressCheck } from '@skep/io/git-proxy';
 import type { StackGitBuild, StackGitOwner } from '@skep/model';
 
 import type { CredentialUse } from '../../cluster/credentials/credential-audit.ts';
@@ -7,7 +8,6 @@ import type { ChangesState } from '../../consensus/state/state-access.ts';
 import type { StackDeployer } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import type { BuildInput, GitContexts } from './git/git-contexts.ts';
-import type { AddressCheck } from './git/git-proxy.ts';
 import type { GitRepository, GitSource } from './git/git-repository.ts';
 
 export type Repository = Pick<GitRepository, 'find' | 'fetch' | 'read' | 'list' | 'hostKeys'>;

@@ -1,7 +1,7 @@
 export { parseGitAddress } from './git-address.ts';
 export type { GitSettings } from './git-deployer.ts';
 export { GitSyncController } from './git-sync-controller.ts';
-export type { AddressCheck } from './git/git-proxy.ts';
+export type { AddressCheck } from '@skep/io/git-proxy';
 export { GitContexts } from './git/git-contexts.ts';
 export { GitRepository } from './git/git-repository.ts';
 export type { GitBuildRequest, GitOpsPorts, Repository } from './gitops-ports.ts';

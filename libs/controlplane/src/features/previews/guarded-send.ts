@@ -1,9 +1,9 @@
 import { lookup } from 'node:dns/promises';
 
+import type { AddressCheck } from '@skep/io/git-proxy';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import { sendJson, type SendJson } from '../../transport/json-request.ts';
-import type { AddressCheck } from '../gitops/git/git-proxy.ts';
 
 /** Applies the address rules of Git to the API of a Git server. The request uses the addresses that were checked. */
 export function guardedSend(checkOf: () => AddressCheck | undefined): SendJson {

@@ -83,7 +83,7 @@ const MESSAGES: readonly (readonly [RegExp, MessageBuilder])[] = [
       `${host} does not allow fetching this commit by its hash: use a branch or a tag`,
   ],
   [
-    /File too large|No space left|Disk quota/i,
+    /File too large|No space left|Disk quota|Out of memory/i,
     ({ hostname }) =>
       `the repository is too large for manager ${hostname}: move the Compose files to a separate repository`,
   ],

@@ -1,3 +1,4 @@
+import { limitedGit } from '@skep/io/git-limits';
 import { run } from '@skep/io/process';
 import { SwarmError, formatBytes, isSwarmError } from '@skep/kernel';
 
@@ -25,8 +26,7 @@ export interface GitResult {
  * @throws SwarmError `failed_precondition` without git, `too_large`, or the reason of the signal.
  */
 export async function runGit({ args, env, input = '', outputBytesMax, signal }: GitCall): Promise<GitResult> {
-  const limits = ['--pdeathsig', 'KILL', '--', 'prlimit', `--fsize=${String(FILE_BYTES_MAX)}`, '--core=0'];
-  const { exitCode, stdout, stderr } = await run('setpriv', [...limits, '--', 'git', ...args], {
+  const { exitCode, stdout, stderr } = await run('setpriv', limitedGit(args, FILE_BYTES_MAX), {
     env: { PATH: process.env['PATH'] ?? '/usr/bin:/bin', ...env },
     input,
     signal,

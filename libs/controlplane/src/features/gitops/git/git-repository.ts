@@ -2,6 +2,8 @@ import { mkdir, mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { withDiskLimit } from '@skep/io/git-limits';
+import { GitProxy, checkedAddresses, type AddressCheck } from '@skep/io/git-proxy';
 import { SwarmError, closest, didYouMean, formatBytes, isSwarmError } from '@skep/kernel';
 import type { GitCommit } from '@skep/model';
 
@@ -24,11 +26,12 @@ import {
   type GitErrorContext,
 } from './git-errors.ts';
 import { FILE_BYTES_MAX, runGit, type GitCall, type GitResult } from './git-process.ts';
-import { GitProxy, checkedAddresses, type AddressCheck } from './git-proxy.ts';
 
 const OUTPUT_BYTES_MAX = 1024 * 1024;
 /** The total size of a stack's files, including git's headers. */
 export const FILES_BYTES_MAX = 4 * 1024 * 1024;
+/** Each fetch of missing files adds a pack. */
+const DISK_BYTES_MAX = 2 * FILE_BYTES_MAX;
 const SHA256_DIGITS = 64;
 const FETCHED = 'refs/skep/fetched';
 /** Fetches trees only. Blobs are fetched on demand. */
@@ -132,7 +135,11 @@ export class GitRepository {
       for (const [name, text] of Object.entries(files)) {
         await writeFile(join(folder, name), text, { mode: 0o600 });
       }
-      return await work(new GitRepository(source, context, { folder, route, proxy }));
+      const workspace = { folder, route, proxy };
+      return await withDiskLimit(folder, DISK_BYTES_MAX, (exceeded) => {
+        const signal = AbortSignal.any([context.signal, exceeded]);
+        return work(new GitRepository(source, { ...context, signal }, workspace));
+      });
     } finally {
       proxy?.close();
       await rm(folder, { recursive: true, force: true, maxRetries: 3 });
