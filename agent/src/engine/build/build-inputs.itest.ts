@@ -111,6 +111,12 @@ test.each([
   expect(statSync(join(root, 'f'))).toMatchObject({ uid, gid });
 });
 
+test('a .dockerignore past its size limit fails the build', async () => {
+  const content = `secret\n#${'a'.repeat(1024 * 1024)}`;
+  const context = [{ path: '.dockerignore', type: 'file', content }] as const;
+  await expect(build('FROM scratch\nCOPY . /', {}, context)).rejects.toThrow('.dockerignore is larger than');
+});
+
 test('COPY --from keeps ACLs and times before 1970', async () => {
   // user::rw-, user:70:r--, group::r--, mask::r--, other::r--
   const acl = Buffer.from(

@@ -76,6 +76,11 @@ describe('the builder', () => {
     return error;
   }
 
+  test('the kernel kills a RUN step first if the host runs out of memory', async () => {
+    const { output } = await build(['FROM busybox', 'RUN echo score $(cat /proc/self/oom_score_adj)']);
+    expect(output).toContain('score 1000');
+  });
+
   test('the classic API copies from a stage that was rebuilt without the cache', async () => {
     const lines = [
       'FROM busybox AS one',

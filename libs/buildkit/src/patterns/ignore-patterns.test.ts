@@ -17,3 +17,11 @@ test.each([
   const matcher = new IgnorePatterns(patterns.split(' '));
   expect(PATHS.filter((path) => matcher.excludes(path)).join(' ')).toBe(excluded);
 });
+
+test('the work of matching is limited for all paths together', () => {
+  const patterns = new IgnorePatterns([`[b]${'?'.repeat(100_000)}`]);
+  const paths = Array.from({ length: 1000 }, () => 'a'.repeat(200));
+  expect(() => paths.filter((path) => patterns.excludes(path))).toThrow(
+    /\.dockerignore .* too long to match/,
+  );
+});

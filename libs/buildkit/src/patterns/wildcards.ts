@@ -1,4 +1,5 @@
 import { SwarmError } from '@skep/kernel';
+import type { Budget } from '@skep/kernel/budget';
 
 /** Matches one item, or as `'any'` every sequence of items. */
 export type Token = 'any' | ((item: string) => boolean);
@@ -43,8 +44,8 @@ export function hasWildcard(path: string): boolean {
   return /[*?[]/.test(path.replaceAll(/\\./gs, ''));
 }
 
-/** Matches one file name by the rules of Go's `filepath.Match`. */
-export function nameMatcher(pattern: string): (name: string) => boolean {
+/** Matches one file name by the rules of Go's `filepath.Match`. It pays for the worst case of each match. */
+export function nameMatcher(pattern: string, budget?: Budget): (name: string) => boolean {
   if (!/[*?[\\]/.test(pattern)) {
     return (name) => name === pattern;
   }
@@ -56,7 +57,14 @@ export function nameMatcher(pattern: string): (name: string) => boolean {
     }
     return text.startsWith('[') ? characterClass(text.slice(1, -1)) : tokenOf(text);
   });
+  // Most names differ in the literal start or end, which is cheap to compare.
+  const parts = pattern.split(/[*?[\]\\]/);
+  const [start = '', end = ''] = [parts[0], parts.at(-1)];
   return (name) => {
+    if (!name.startsWith(start) || !name.endsWith(end)) {
+      return false;
+    }
+    budget?.spend(pattern.length * name.length);
     const characters = Array.from(name);
     return matchEnds(tokens, characters).at(-1) === characters.length;
   };

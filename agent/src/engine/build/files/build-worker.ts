@@ -52,8 +52,13 @@ async function perform(job: FileJob): Promise<unknown> {
   }
   chrootThread(job.root);
   switch (job.kind) {
-    case 'match':
-      return matchPaths({ ...job, root: '' });
+    case 'match': {
+      const excluded = new IgnorePatterns(job.selection.exclude);
+      return matchPaths({ ...job, root: '' }).map((path) => ({
+        path,
+        isExcluded: excluded.excludes(path.slice(path.lastIndexOf('/') + 1)),
+      }));
+    }
     case 'digest':
       return finish(digestFiles({ ...job, root: '' }));
     case 'findLfsPointer':

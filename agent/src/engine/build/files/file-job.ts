@@ -20,8 +20,8 @@ export interface SelectedFiles {
 
 /** The requests and results of the build worker. */
 export interface FileJobs {
-  /** Expands wildcards. */
-  match: [SelectedFiles, readonly string[]];
+  /** Expands wildcards, and tests the name of each match against the exclusions. */
+  match: [SelectedFiles, readonly { readonly path: string; readonly isExcluded: boolean }[]];
   digest: [SelectedFiles, string];
   findLfsPointer: [SelectedFiles, string | null];
   copy: [SelectedFiles & { readonly to: CopyTarget }, null];

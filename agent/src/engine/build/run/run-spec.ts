@@ -11,6 +11,8 @@ import type { ResolvedUser } from '../../state/user-lookup.ts';
 
 const PRIVATE = { kind: 'private' } as const;
 const INHERITED = { kind: 'host' } as const;
+/** If a node runs out of memory, the kernel kills a build before any application. */
+const OOM_SCORE_ADJ = 1000;
 
 export interface RunContainer {
   readonly id: string;
@@ -42,6 +44,7 @@ export function runSpec(context: EngineContext, container: RunContainer): OciSpe
   } = container.resources;
   const resources = defined({
     ...limits,
+    oomScoreAdj: OOM_SCORE_ADJ,
     cpuPeriodMicros,
     cpuQuotaMicros,
     shmBytes: shmBytes === 0 ? undefined : shmBytes,

@@ -1,7 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 
-import { IgnorePatterns } from '@skep/buildkit/patterns';
 import { rawPath } from '@skep/io/raw-path';
 import { defined, isSwarmError } from '@skep/kernel';
 import { decompress, decompressArchive, detectCompression } from '@skep/oci';
@@ -33,10 +32,9 @@ export async function copyInputs(
       await files.run('copy', { ...input, to }, signal);
       continue;
     }
-    const excluded = new IgnorePatterns(input.selection.exclude);
-    for (const path of await files.run('match', input, signal)) {
+    for (const { path, isExcluded } of await files.run('match', input, signal)) {
       const file = resolveInRoot(input.root, path);
-      if (!excluded.excludes(path.slice(path.lastIndexOf('/') + 1)) && (await isTarArchive(file))) {
+      if (!isExcluded && (await isTarArchive(file))) {
         const target = makeDirectories(root, destination, owner);
         const archive = await decompressArchive(createReadStream(rawPath(file)));
         await context.pool

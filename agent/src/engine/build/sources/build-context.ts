@@ -7,6 +7,7 @@ import { ignoreLines } from '@skep/buildkit/patterns';
 import { SwarmError, unwrap } from '@skep/kernel';
 import { parseBooleanOption } from '@skep/model';
 import { decompressArchive, hasArchiveHeader } from '@skep/oci';
+import { resolveInRoot, statOf } from '@skep/oci/confined';
 
 import type { BuildSource, ClientDirectory, ListedFile } from '../../api/build-api.ts';
 import { decodeBuildFile } from '../../dockerfile/parse-dockerfile.ts';
@@ -162,6 +163,14 @@ async function readFirst(
 ): Promise<string | undefined> {
   const found = await context.pool.read({ kind: 'read', root, paths, bytesMax: DOCKERFILE_BYTES_MAX });
   const bytes = found.find((each) => each !== undefined);
+  // The pool skips a large file. Without its ignore file, a build would copy the excluded files.
+  const large = paths.slice(0, bytes === undefined ? undefined : found.indexOf(bytes)).find((path) => {
+    const stats = statOf(resolveInRoot(root, path));
+    return stats?.isFile() === true && stats.size > DOCKERFILE_BYTES_MAX;
+  });
+  if (large !== undefined) {
+    throw new SwarmError('too_large', `${large.slice(0, 200)} is larger than 1 MiB`);
+  }
   return bytes && decodeBuildFile(bytes);
 }
 
