@@ -71,12 +71,7 @@ describe('a Compose export', () => {
     const { silent = [], reported = [] } = Object.groupBy(lost, ({ spec }) =>
       hasWarning(spec) ? 'reported' : 'silent',
     );
-    expect(fieldsOf(reported)).toEqual([
-      'task.container.privileges.seccomp.mode',
-      'task.container.privileges.seccomp.profile',
-      'task.resources.reservations.generic.value',
-      'mode.maxConcurrent',
-    ]);
+    expect(fieldsOf(reported)).toEqual(['task.resources.reservations.generic.value', 'mode.maxConcurrent']);
     // An absent confinement mode means `default`.
     expect(fieldsOf(silent.filter(({ value }) => value !== 'default'))).toEqual([
       // No effect on Linux.

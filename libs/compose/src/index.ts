@@ -21,7 +21,6 @@ export {
   type BuiltImages,
 } from './builds/built-images.ts';
 export type { BuildRecipe, StackBuild } from './builds/builds.ts';
-export { FILE_LABEL } from './specs/bundled-files.ts';
 export type { PayloadSpec } from './specs/payload-spec.ts';
 export { parseShortPort } from './specs/short-syntax.ts';
 export { withoutSecrets, type StoredText } from './files/stored-text.ts';

@@ -71,7 +71,7 @@ export interface StackInput {
    */
   readonly files?: Readonly<Record<string, Uint8Array>>;
   /**
-   * The stack's existing secrets and configs, each with its {@link FILE_LABEL}. One whose data is not given stays
+   * The stack's existing secrets and configs, each with its `FILE_LABEL`. One whose data is not given stays
    * unchanged. If absent, {@link UNCHANGED} is accepted without a check.
    */
   readonly kept?: ReadonlyMap<string, string | undefined>;

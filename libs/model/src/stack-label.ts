@@ -12,3 +12,6 @@ export const FILE_DIGEST_LABEL = 'skep.deployed';
 
 /** The label of an earlier version of a secret or config. It holds the name of the current version. */
 export const ORIGINAL_NAME_LABEL = 'skep.former';
+
+/** The label of a config or secret that was created from a mounted file: `mode:uid:gid:path`. */
+export const FILE_LABEL = 'skep.file';

@@ -225,6 +225,7 @@ function exportSecurity({ privileges = {}, hostAccess = {} }: ContainerSpec): st
   const options = [
     ...(noNewPrivileges === true ? ['no-new-privileges'] : []),
     ...(seccomp?.mode === 'unconfined' ? ['seccomp:unconfined'] : []),
+    ...(seccomp?.mode === 'custom' ? [`seccomp:${seccomp.profile ?? '{}'}`] : []),
     ...(profile === undefined ? [] : [`apparmor:${profile}`]),
     ...(hostAccess.systemPaths === undefined ? [] : ['systempaths=unconfined']),
     ...(disable === true ? ['label:disable'] : []),

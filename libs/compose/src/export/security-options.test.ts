@@ -20,6 +20,7 @@ test.each([
   ['apparmor=unconfined, apparmor:web', { hostAccess: { appArmorProfile: 'web' } }],
   ['apparmor=web, apparmor=unconfined', { privileges: { appArmor: { mode: 'disabled' } } }],
   ['apparmor=unconfined, apparmor=docker-default', {}],
+  [`'seccomp={"a": 1}'`, { privileges: { seccomp: { mode: 'custom', profile: '{"a": 1}' } } }],
 ])('security_opt [%s] reaches the spec and survives an export', (options, expected) => {
   const services = servicesOf(fileWith(options));
   const { hostAccess, privileges } = services[0]?.task.container ?? {};

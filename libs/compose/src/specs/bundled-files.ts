@@ -1,14 +1,11 @@
 import { formatBytes, sha256Hex } from '@skep/kernel';
-import { CONFIG_BYTES_MAX, SECRET_BYTES_MAX, STACK_LABEL, type FileTarget } from '@skep/model';
+import { CONFIG_BYTES_MAX, FILE_LABEL, SECRET_BYTES_MAX, STACK_LABEL, type FileTarget } from '@skep/model';
 
 import type { ListedFile } from '../files/listing.ts';
 import { normalizePath, type StackFiles } from '../files/stack-files.ts';
 import type { ComposeFile } from '../shape/compose-file.ts';
 import { scopedName } from './names.ts';
 import type { PayloadSpec } from './payload-spec.ts';
-
-/** The label of a config or secret that was created from a mounted file: `mode:uid:gid:path`. */
-export const FILE_LABEL = 'skep.file';
 
 /** Limits on the bundled files of all services together, because they are written to the cluster as one change. */
 const BUNDLED_FILES_MAX = 100;
@@ -58,17 +55,17 @@ export class BundledFiles {
       return problem;
     }
     const { files: stackFiles } = context;
-    if (
-      requested.filter(({ full }) => stackFiles.peek(full) === undefined && !stackFiles.isDeployed(full))
-        .length > 0
-    ) {
+    const missing = requested.filter(
+      ({ full, size }) => size > 0 && stackFiles.peek(full) === undefined && !stackFiles.isDeployed(full),
+    );
+    if (missing.length > 0) {
       return NOT_FOUND_REASON;
     }
     return requested.map(({ full, path, size, ...permissions }) => {
       const owner = ownerOf(permissions);
       const kind = isPrivate(permissions) ? 'secrets' : 'configs';
       const existing = this.#byPath.get(full);
-      const payload = existing?.payload ?? this.#payloadOf(full, { kind, owner }, context);
+      const payload = existing?.payload ?? this.#payloadOf(full, { kind, owner, size }, context);
       this.#byPath.set(full, { kind, payload, size });
       const name = path === '' ? target : `${target === '/' ? '' : target}/${path}`;
       return { kind, name: payload.name, file: { name, ...owner } };
@@ -90,14 +87,14 @@ export class BundledFiles {
 
   #payloadOf(
     path: string,
-    { kind, owner }: { readonly kind: PayloadKind; readonly owner: Owner },
+    { kind, owner, size }: { readonly kind: PayloadKind; readonly owner: Owner; readonly size: number },
     context: BundleContext,
   ): PayloadSpec {
     const { stackName, files } = context;
     const name = this.#nameOf(path, kind, context);
     const permissions = [owner.mode.toString(8), owner.uid, owner.gid].join(':');
     const labels = { [FILE_LABEL]: `${permissions}:${path}`, [STACK_LABEL]: stackName };
-    const data = files.read(path);
+    const data = size === 0 ? new Uint8Array() : files.read(path);
     return data === undefined ? { name, labels, isKept: true } : { name, labels, data };
   }
 

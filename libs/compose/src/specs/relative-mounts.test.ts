@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 
+import { FILE_LABEL } from '@skep/model';
+
 import { exportStack } from '../export/export-stack.ts';
 import { formatListing } from '../files/listing.ts';
 import { parseStack, type StackInput, type StackSpecs } from '../parse-stack.ts';
-import { FILE_LABEL } from './bundled-files.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -191,6 +192,15 @@ describe('a relative bind mount of a directory', () => {
     expect(containerOf(stack)?.mounts).toEqual([
       { type: 'tmpfs', target: '/etc/conf.d', readOnly: true, tmpfs: { mode: 0o755 } },
     ]);
+  });
+
+  test('keeps its empty files', () => {
+    const { stack, messages } = deploy(web('./conf.d:/etc/conf.d:ro'), { ...folder, 'conf.d/flag': {} });
+    expect(messages).toEqual([]);
+    expect(stack.configs.find(({ name }) => name === 'shop_conf.d_flag')?.data).toEqual(new Uint8Array());
+    const empty =
+      'services: {web: {image: a, configs: [a]}}\nconfigs: {a: {content: "", labels: {skep.file: a}}}';
+    expect(stackOf(parseStack({ name: 'shop', text: empty })).configs[0]?.data).toEqual(new Uint8Array());
   });
 
   test('stays a host path without :ro, and its files are not requested', () => {

@@ -1,7 +1,6 @@
 import type { Mount } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
-import { listNames } from '../diagnostics/warnings.ts';
 import type { ListedFile } from '../files/listing.ts';
 import { normalizePath } from '../files/stack-files.ts';
 import { isPrivate, NOT_FOUND_REASON, TOO_MANY_FILES_REASON, type BundledFile } from './bundled-files.ts';
@@ -122,10 +121,9 @@ function bundle(
   if (dataReason !== undefined) {
     return dataReason;
   }
-  // A config cannot be empty.
-  const files = listed.filter(({ size }) => size > 0);
+  const files = listed.filter((file) => file.size > 0 || !PLACEHOLDER.test(file.path));
   const isIncomplete = listed.some(({ hasMore }) => hasMore === true);
-  if (isIncomplete || files.length === 0) {
+  if (isIncomplete || files.every(({ size }) => size === 0)) {
     return isIncomplete ? TOO_MANY_FILES_REASON : 'it is empty';
   }
   const target = normalizePath(mount.target);
@@ -138,22 +136,6 @@ function bundle(
     const summary =
       'these files are copied into the stack and are read-only (add :ro to confirm, or :rw for a host path)';
     context.report({ severity: 'warning', path, message, group: { summary, subject: mount.source } });
-  }
-  const empty = listed
-    .filter((file) => file.size === 0 && !PLACEHOLDER.test(file.path))
-    .map((file) => normalizePath(`${source}/${file.path}`));
-  if (empty.length > 0) {
-    const group = {
-      summary: 'empty files are not copied into the stack (add a newline to those that the program needs)',
-      subject: listNames(empty),
-    };
-    context.report({
-      severity: 'warning',
-      path,
-      isDangerous: true,
-      group,
-      message: `${group.summary}: ${group.subject}`,
-    });
   }
   // A tmpfs hides the image's files in the directory, as the bind mount would.
   const cover: Mount = { type: 'tmpfs', target, readOnly: true, tmpfs: { mode: 0o755 } };

@@ -77,6 +77,10 @@ function appArmorOf(profile: string): Settings {
 }
 
 function readProfile(file: string, path: DocumentPath, { files, report }: StackContext): string {
+  // Docker's API and an export have the profile itself.
+  if (/^\s*\{/.test(file)) {
+    return file;
+  }
   const bytes = files.read(file);
   const text = bytes === undefined ? undefined : decodeText(bytes, file);
   if (text?.ok !== true) {

@@ -446,6 +446,8 @@ describe('secrets and configs', () => {
         createPayload(tx, 'config', { spec: { name: 's' }, data: new Uint8Array(0) }, store),
       ),
     ).toBe('invalid_argument: config data must be larger than 0 and less than 1024000 bytes');
+    const copied = { name: 'copied', labels: { 'skep.file': '444:0:0:flag' } };
+    store.run((tx) => createPayload(tx, 'config', { spec: copied, data: new Uint8Array(0) }, store));
     const secret = store.run((tx) =>
       createPayload(tx, 'secret', { spec: { name: 's' }, data: bytes('a') }, store),
     );

@@ -1,6 +1,7 @@
 import { SwarmError, isDeepEqual } from '@skep/kernel';
 import {
   CONFIG_BYTES_MAX,
+  FILE_LABEL,
   SECRET_BYTES_MAX,
   payloadTemplate,
   type Config,
@@ -35,7 +36,9 @@ export function createPayload(
   env: ControlEnv,
 ): Secret | Config {
   const limit = BYTES_MAX[kind];
-  if (data.byteLength < 1 || data.byteLength >= limit) {
+  // A directory that is copied into a stack can have empty files.
+  const isEmpty = data.byteLength === 0 && spec.labels?.[FILE_LABEL] === undefined;
+  if (isEmpty || data.byteLength >= limit) {
     throw invalidField('data', `${kind} data must be larger than 0 and less than ${String(limit)} bytes`);
   }
   assertStackInProject(tx, spec);

@@ -9,7 +9,8 @@ import { parseStack } from '@skep/compose';
 import { listMounted } from './mounted-files.ts';
 
 test.each([
-  [200, true],
+  [100, true],
+  [101, false],
   [201, false],
 ])('a directory of %i mostly empty files is copied completely or not at all', (count, isCopied) => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-mounted-'));
@@ -25,6 +26,6 @@ test.each([
     text: 'services: {web: {image: a, volumes: ["./conf:/conf:ro"]}}',
     files: { ...files, 'conf/': listMounted(folder)! },
   });
-  expect(result.ok ? result.stack.configs.length : 0).toBe(isCopied ? 2 : 0);
+  expect(result.ok ? result.stack.configs.length : 0).toBe(isCopied ? count : 0);
   expect(result.diagnostics.some(({ message }) => message.includes('100 copied files'))).toBe(!isCopied);
 });

@@ -1,4 +1,4 @@
-import { FILE_LABEL, type StackSpecs } from '@skep/compose';
+import type { StackSpecs } from '@skep/compose';
 import {
   STACK_SOURCE_BYTES_MAX,
   type FieldProblem,
@@ -6,7 +6,7 @@ import {
   type StackSourceView,
 } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
-import { shortName, type StackSnapshot } from '@skep/model';
+import { FILE_LABEL, shortName, type StackSnapshot } from '@skep/model';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
