@@ -458,13 +458,7 @@ export {
   logSettingsOf,
 } from './log-settings.ts';
 export { AlertThresholds } from './alert-thresholds.ts';
-export {
-  FILE_DIGEST_LABEL,
-  FILE_LABEL,
-  ORIGINAL_NAME_LABEL,
-  STACK_IMAGE_LABEL,
-  STACK_LABEL,
-} from './stack-label.ts';
+export { FILE_DIGEST_LABEL, ORIGINAL_NAME_LABEL, STACK_IMAGE_LABEL, STACK_LABEL } from './stack-label.ts';
 export { MASKED_PATHS, READONLY_PATHS } from './protected-paths.ts';
 export { BUILD_TIMEOUT_MS, BuildOptions, BuildRecord, BuildTimeoutMs, type BuiltImage } from './build.ts';
 export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel, runsOncePerSlot } from './at-most-once.ts';

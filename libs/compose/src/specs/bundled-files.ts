@@ -1,5 +1,6 @@
 import { formatBytes, sha256Hex } from '@skep/kernel';
-import { CONFIG_BYTES_MAX, FILE_LABEL, SECRET_BYTES_MAX, STACK_LABEL, type FileTarget } from '@skep/model';
+import { CONFIG_BYTES_MAX, SECRET_BYTES_MAX, STACK_LABEL, type FileTarget } from '@skep/model';
+import { FILE_LABEL } from '@skep/model/stack-label';
 
 import type { ListedFile } from '../files/listing.ts';
 import { normalizePath, type StackFiles } from '../files/stack-files.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { FILE_LABEL } from '@skep/model';
+import { FILE_LABEL } from '@skep/model/stack-label';
 
 import { exportStack } from '../export/export-stack.ts';
 import { formatListing } from '../files/listing.ts';

@@ -1,7 +1,6 @@
 import { SwarmError, isDeepEqual } from '@skep/kernel';
 import {
   CONFIG_BYTES_MAX,
-  FILE_LABEL,
   SECRET_BYTES_MAX,
   payloadTemplate,
   type Config,
@@ -10,6 +9,7 @@ import {
   type SecretSpec,
 } from '@skep/model';
 import { readSetting } from '@skep/model/settings';
+import { FILE_LABEL } from '@skep/model/stack-label';
 import { VAULT_LABEL } from '@skep/model/vault';
 import { servicesReferencing, type WriteTx } from '@skep/store';
 

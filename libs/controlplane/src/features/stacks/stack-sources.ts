@@ -6,7 +6,8 @@ import {
   type StackSourceView,
 } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
-import { FILE_LABEL, shortName, type StackSnapshot } from '@skep/model';
+import { shortName, type StackSnapshot } from '@skep/model';
+import { FILE_LABEL } from '@skep/model/stack-label';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
