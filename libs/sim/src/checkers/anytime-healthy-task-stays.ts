@@ -5,7 +5,6 @@ import {
   isLostTask,
   matchesConstraint,
   slotOrNodeOf,
-  type Node,
   type Task,
 } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
@@ -46,8 +45,6 @@ export class AnytimeHealthyTaskStays {
   readonly #tasks = new Map<string, TrackedTask>();
   readonly #requested = new RequestedStops();
   readonly #rollouts = new RolloutStops();
-  /** Tasks whose node has stopped matching their constraints. A replacement that serves takes precedence over them. */
-  readonly #excluded = new Set<string>();
   readonly #areAbsencesShort: boolean;
   #starts = 0;
 
@@ -78,9 +75,6 @@ export class AnytimeHealthyTaskStays {
   onApplied(tx: ReadTx, { events }: AppliedEntry): void {
     this.#requested.onApplied(tx, events);
     for (const event of events) {
-      if (event.kind === 'node' && event.new !== undefined) {
-        excludedTasks(tx, event.new).forEach(({ id }) => this.#excluded.add(id));
-      }
       // A one-off task ends with the stream of its client.
       if (event.kind === 'task' && event.new !== undefined && event.new.oneOff === undefined) {
         this.#tasks.set(event.id, { ...this.#tasks.get(event.id), task: event.new });
@@ -150,7 +144,7 @@ export class AnytimeHealthyTaskStays {
       hasStartedBefore(tracked, substitute);
     const isMoved =
       slot.some((each) => isSuccessorOf(task, each.task)) ||
-      this.#excluded.has(task.id) ||
+      isExcluded(tx, task) ||
       this.#rollouts.isOutdated(task);
     return this.#areAbsencesShort && isOriginal && !isMoved && substitute.task.status.state !== 'complete'
       ? new Violation(
@@ -161,12 +155,14 @@ export class AnytimeHealthyTaskStays {
   }
 }
 
-const excludedTasks = (tx: ReadTx, node: Node): Task[] =>
-  tx
-    .tasksByNode(node.id)
-    .filter(({ spec }) =>
-      constraintsOf(spec.placement).some((each) => !matchesConstraint(each, constraintSubject(node))),
-    );
+/** Whether the node of a task does not match its constraints. Only then does a replacement take precedence over it. */
+function isExcluded(tx: ReadTx, { nodeId = '', spec }: Task): boolean {
+  const node = tx.get('node', nodeId);
+  return (
+    node !== undefined &&
+    constraintsOf(spec.placement).some((each) => !matchesConstraint(each, constraintSubject(node)))
+  );
+}
 
 /** Whether a task was created for a rebalance of another one, or because the node of that one has stopped matching. */
 const isSuccessorOf = (old: Task, task: Task): boolean =>
