@@ -55,10 +55,12 @@ export function handoverOf(slot: Slot, input: ReconcileInput, plan: TaskPlan): H
   const mayOverlap =
     excluded === undefined ||
     [input.service, fallback ?? input.service].every((each) => rolloutPolicy(each).order === 'start-first');
+  // An unreachable node cannot stop its task, so a replacement that must not overlap waits for its return or failover.
+  const isStuck = !mayOverlap && !isNodeReachable(input.node(serving.nodeId ?? ''));
   const isAwaited =
     excluded === undefined
       ? drainWaits(serving, successors, input, plan)
-      : !hasTakenOver(others, mayOverlap, input, plan);
+      : isStuck || !hasTakenOver(others, mayOverlap, input, plan);
   return isAwaited
     ? { serving, needsReplacement, isLastGood: fallback !== undefined, mayOverlap }
     : undefined;
@@ -99,7 +101,7 @@ function drainWaits(serving: Task, successors: Successors, input: ReconcileInput
 
 /**
  * Whether an excluded task can stop. As in an update, its replacement must have run for the monitor period, or be
- * prepared if the two must not overlap. There is no timeout, because nobody has asked to stop the task.
+ * prepared if the two must not overlap. There is no timeout, because no user has requested the stop.
  */
 function hasTakenOver(
   others: readonly Task[],

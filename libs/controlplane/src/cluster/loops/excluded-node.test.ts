@@ -104,6 +104,28 @@ test('stop-first replicas move one at a time', () => {
   expect(fewest).toBe(3);
 });
 
+describe.each([{ state: 'disconnected' }, { state: 'down', isHeld: true }] as const)(
+  'a stop-first task on an excluded node that is $state',
+  (status) => {
+    test.each(['returns', 'is lost'])('has no running replacement until the node %s', (outcome) => {
+      const { cluster, id, label, before, containers } = mistype();
+      cluster.killNode('n1', 0, status);
+      cluster.pass(1000);
+      label('n2', 'web');
+      cluster.pass(10_000);
+      expect(containers().map((task) => task.id)).toEqual(before);
+      if (outcome === 'returns') {
+        cluster.reviveNode('n1');
+      } else {
+        cluster.killNode('n1', 0);
+      }
+      cluster.pass(60_000);
+      expect(containers().map(({ nodeId }) => nodeId)).toContain('n2');
+      expect(cluster.view.tasksByService(id)).toHaveLength(2);
+    });
+  },
+);
+
 test('a replacement that was planned as start-first does not overlap after a change to stop-first', () => {
   const { cluster, id, label, containers } = mistype({ update: { order: 'start-first' } });
   const spec = aSpec('web', 1, { task: TASK, update: { order: 'stop-first' } });
