@@ -98,10 +98,10 @@ class Manager implements ControlPlane {
       }),
     );
     this.#isStarted = true;
-    this.#components.admitManagers();
     this.#observe(raft.status());
     // Until the stored log is replayed, a read would show the state of the last snapshot.
     await this.waitApplied(raft.status().commit, REPLAY_TIMEOUT_MS);
+    this.#components.startAdmission();
     await finishStart(this, { ...options, bootstrap: this.#bootstrap, newId });
     this.#components.membership.check();
     this.#stopWatchingCertificate = watchCertificate({

@@ -99,6 +99,7 @@ export class ManagerComponents {
   readonly onStatus = new Listeners<ControlPlaneStatus>();
   readonly #options: ManagerConfig['options'];
   #apiUrl: string | undefined;
+  #isReplayed = false;
   readonly #log: Logger;
   readonly #newId: () => string;
   readonly #outcomes = new RequestOutcomes();
@@ -316,7 +317,7 @@ export class ManagerComponents {
     });
     this.replica.store.onRestored(() => {
       this.#outcomes.restored();
-      this.admitManagers();
+      this.#admitManagers();
       this.#applySnapshotPolicy();
       this.dispatcher.resync();
     });
@@ -359,7 +360,7 @@ export class ManagerComponents {
     this.dispatcher.onApplied(applied);
     this.upgrades.onApplied(applied);
     if (applied.events.some(({ kind }) => kind === 'node')) {
-      this.admitManagers();
+      this.#admitManagers();
       this.membership.check();
     }
     this.#guard.applied(applied);
@@ -389,9 +390,25 @@ export class ManagerComponents {
     );
   }
 
+  /** Called when the stored log is replayed. An earlier state could lack a clone or a demotion. */
+  startAdmission(): void {
+    this.#isReplayed = true;
+    this.#admitManagers();
+  }
+
   /** Updates the manager allowlist from the store, because a manager certificate remains valid after a demotion. */
-  admitManagers(): void {
-    this.raft.admit(this.view((tx) => managerIds(tx)));
+  #admitManagers(): void {
+    if (!this.#isReplayed) {
+      return;
+    }
+    this.view((tx) => {
+      const ids = managerIds(tx);
+      const records = ids.flatMap((id) => {
+        const clones = tx.get('node', id)?.clones;
+        return clones === undefined ? [] : [[id, clones] as const];
+      });
+      this.raft.admit(ids, new Map(records));
+    });
   }
 
   #applySnapshotPolicy(): void {

@@ -16,6 +16,7 @@ import {
 } from '@skep/kernel';
 
 import { BridgedChannels } from '../../transport/bridge/bridged-channel.ts';
+import type { ManagerClones } from '../../transport/raft/admission.ts';
 import type { TlsMaterial } from '../../transport/tls-options.ts';
 import { ProposalWaiters } from './proposal-waiters.ts';
 import type {
@@ -319,8 +320,8 @@ class RaftClient implements RaftHandle {
     await this.#request({ op: 'transfer', nodeId });
   }
 
-  admit(nodeIds: readonly string[]): void {
-    this.#post({ op: 'admit', nodeIds });
+  admit(nodeIds: readonly string[], clones: ManagerClones): void {
+    this.#post({ op: 'admit', nodeIds, clones });
   }
 
   setSnapshotPolicy(policy: SnapshotPolicy): void {

@@ -1,6 +1,7 @@
 import type { MembershipChange, Member, Role } from '@skep/raft';
 
 import type { ChannelServer } from '../../transport/channel.ts';
+import type { ManagerClones } from '../../transport/raft/admission.ts';
 import type { TlsMaterial } from '../../transport/tls-options.ts';
 
 /** `slow`: a current or recent write took longer than an election. `full`: there is no space to write. */
@@ -143,8 +144,11 @@ export interface RaftHandle {
    * @throws SwarmError `not_leader`, `failed_precondition` (with the reason), `unavailable`.
    */
   changeMembership(request: MembershipRequest): Promise<void>;
-  /** Sets the allowlist for `admission: 'named'`. No node may join before the first call. */
-  admit(nodeIds: readonly string[]): void;
+  /**
+   * Sets the allowlist for `admission: 'named'`, and the known clones. Before the first call no node may join, and this
+   * member neither gives nor counts the votes of peers.
+   */
+  admit(nodeIds: readonly string[], clones: ManagerClones): void;
   /** Replaces the snapshot settings that the member was started with. */
   setSnapshotPolicy(policy: SnapshotPolicy): void;
   /** Transfers leadership to a member, by default the most up-to-date one, and waits for completion. */

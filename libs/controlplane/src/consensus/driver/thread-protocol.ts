@@ -3,6 +3,7 @@ import type { MessagePort } from 'node:worker_threads';
 import type { ErrorRecord } from '@skep/kernel';
 import { ByteReader, ByteWriter, type Entry } from '@skep/raft';
 
+import type { ManagerClones } from '../../transport/raft/admission.ts';
 import type { TlsMaterial } from '../../transport/tls-options.ts';
 import type {
   CommittedEntry,
@@ -42,8 +43,8 @@ export type ThreadCommand =
   /** Shows that an idle main thread is not hung. */
   | { readonly op: 'statusReceived' }
   | { readonly op: 'setSnapshotPolicy'; readonly policy: SnapshotPolicy }
-  /** Nodes that may join the group. */
-  | { readonly op: 'admit'; readonly nodeIds: readonly string[] }
+  /** Nodes that may join the group, and the hosts that must not act for them. */
+  | { readonly op: 'admit'; readonly nodeIds: readonly string[]; readonly clones: ManagerClones }
   | { readonly op: 'snapshot'; readonly logIndex: number; readonly data: Uint8Array | undefined };
 
 export type ThreadEvent =

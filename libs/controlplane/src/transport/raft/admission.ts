@@ -1,3 +1,5 @@
+import { hostOf, plainAddress } from '@skep/kernel';
+import type { Node } from '@skep/model';
 import type { Member } from '@skep/raft';
 
 import { CLOSE_POLICY } from '../channel.ts';
@@ -5,14 +7,19 @@ import { RAFT_WIRE_VERSION } from './raft-wire.ts';
 
 /** The close code that notifies a manager of its removal from the cluster. */
 export const CLOSE_REMOVED = 4003;
-/** Close code for a second host that connects as a member whose connection is alive. */
+/** Close code for a second host that connects as a member: a known clone, or one whose original is connected. */
 export const CLOSE_CLONED = 4009;
 export const REMOVED_REASON = 'this member was removed from the cluster';
+export const CLONED_REASON = 'this host is a clone of a manager';
+
+/** `Node.clones` of the managers that have any, by node ID. */
+export type ManagerClones = ReadonlyMap<string, NonNullable<Node['clones']>>;
 
 /** The identity that a manager claims when it connects to a peer. */
 export interface PeerHello {
   readonly version: string | undefined;
   readonly nodeId: string;
+  readonly remoteAddress: string;
   readonly from: number;
   readonly to: number;
   /**
@@ -28,6 +35,7 @@ export interface LocalMember {
   readonly isClosed: boolean;
   readonly members: readonly Member[];
   readonly removed: readonly number[];
+  readonly clones: ManagerClones;
   readonly epochMs: number | undefined;
 }
 
@@ -36,6 +44,25 @@ export type Admission =
   | { readonly isAccepted: true };
 
 const reject = (code: number, reason: string): Admission => ({ isAccepted: false, code, reason });
+
+/**
+ * Whether a host shares the identity of a manager, but not its log. The host at the member's committed address has the
+ * log, even if another one has the node's session. That one can vote only after it has joined as a new member.
+ */
+export function isClone(
+  { nodeId, remoteAddress }: Pick<PeerHello, 'nodeId' | 'remoteAddress'>,
+  { members, clones }: Pick<LocalMember, 'members' | 'clones'>,
+): boolean {
+  const record = clones.get(nodeId);
+  if (record === undefined) {
+    return false;
+  }
+  const hosts = [record.addr, ...record.rejected].map((address) => plainAddress(address));
+  const memberHost = hostOf(members.find((member) => member.nodeId === nodeId)?.addr ?? record.addr);
+  const original = hosts.includes(memberHost) ? memberHost : hosts[0];
+  const host = plainAddress(remoteAddress);
+  return host !== original && hosts.includes(host);
+}
 
 /**
  * Decides whether to accept a Raft connection. When a group has split, the newer cluster epoch wins: a member that
@@ -63,7 +90,7 @@ export function admit(peer: PeerHello, local: LocalMember): Admission {
   if (member !== undefined && member.nodeId !== peer.nodeId) {
     return reject(CLOSE_POLICY, 'the certificate does not belong to this member');
   }
-  return { isAccepted: true };
+  return isClone(peer, local) ? reject(CLOSE_CLONED, CLONED_REASON) : { isAccepted: true };
 }
 
 /**

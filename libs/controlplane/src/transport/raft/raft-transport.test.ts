@@ -45,12 +45,24 @@ interface PeerOptions {
   /** Treats each announced address as the source of its connection, because all test members share one host. */
   readonly hasOwnHosts?: boolean;
   readonly epochMs?: number;
+  /** Replaces the member's own address. */
+  readonly announces?: string;
+  /** Leaves the clones unknown. */
+  readonly isReplaying?: boolean;
 }
 
 async function startPeer(
   authority: TestAuthority,
   raftId: number,
-  { reads = true, rejects, port: requestedPort = 0, hasOwnHosts = false, epochMs }: PeerOptions = {},
+  {
+    reads = true,
+    rejects,
+    port: requestedPort = 0,
+    hasOwnHosts = false,
+    epochMs,
+    announces,
+    isReplaying,
+  }: PeerOptions = {},
 ): Promise<TestPeer> {
   const nodeId = `n${String(raftId)}`;
   const tls = await authority.issue(nodeId, 'manager');
@@ -85,7 +97,7 @@ async function startPeer(
         : undefined,
   });
   const { port } = await server.listen('127.0.0.1', requestedPort);
-  const member: Member = { raftId, nodeId, addr: `127.0.0.1:${String(port)}` };
+  const member: Member = { raftId, nodeId, addr: announces ?? `127.0.0.1:${String(port)}` };
   late.transport = new RaftTransport({
     clusterId,
     self: () => member,
@@ -110,6 +122,9 @@ async function startPeer(
     },
     loadSnapshot: () => Promise.resolve(new Uint8Array(SNAPSHOT_BYTES)),
   });
+  if (isReplaying !== true) {
+    late.transport.setClones(new Map());
+  }
   const peer = { member, server, transport: late.transport, received, unreachable, snapshotsSent, state };
   peers.push(peer);
   return peer;
@@ -253,6 +268,71 @@ describe('two managers', { timeout: 60_000 }, () => {
       return two.received.length > 0;
     });
     expect([one.received, clone.received]).toEqual([[], []]);
+  });
+
+  /** Member 2 is down, and its clone has taken over the connections with member 1. */
+  async function startWithClone() {
+    const authority = await TestAuthority.create();
+    const one = await startPeer(authority, 1, { hasOwnHosts: true });
+    const [two, clone] = [await startPeer(authority, 2), await startPeer(authority, 2)];
+    const members = [one.member, two.member];
+    two.transport.close();
+    await two.server.close();
+    const reach = (peer: TestPeer): Promise<unknown> => {
+      [one, peer].forEach(({ transport }) => transport.setMembers(members, []));
+      return until('the host gets the messages', () => {
+        one.transport.send([heartbeat]);
+        return peer.received.length > 0;
+      });
+    };
+    await reach(clone);
+    const restartOriginal = async (): Promise<unknown> =>
+      reach(await startPeer(authority, 2, { port: Number(two.member.addr.split(':')[1]) }));
+    return { authority, one, two, clone, members, restartOriginal };
+  }
+
+  test('drops a known clone while the original is away, and admits the original again', async () => {
+    const { authority, one, two, clone, members, restartOriginal } = await startWithClone();
+    const restarted = await startPeer(authority, 2, { announces: clone.member.addr });
+    warnings.splice(0);
+    one.transport.setClones(new Map([['n2', { addr: two.member.addr, rejected: [clone.member.addr] }]]));
+    restarted.transport.setMembers(members, []);
+    await until('both links of both processes are rejected', () => {
+      [clone, restarted].forEach(({ transport }) => transport.send([{ ...heartbeat, from: 2, to: 1 }]));
+      return warnings.filter((line) => line.includes('rejected as a clone')).length >= 4;
+    });
+    expect([one.received, one.transport.isConnected(2)]).toEqual([[], false]);
+    await restartOriginal();
+  });
+
+  test('returns to the original after a clone has come and gone', async () => {
+    const { one, clone, restartOriginal } = await startWithClone();
+    clone.transport.close();
+    await restartOriginal();
+    expect(one.transport.canReach(2)).toBe(true);
+  });
+
+  test('takes no part in elections until it knows the clones', async () => {
+    const authority = await TestAuthority.create();
+    const [one, two] = [await startPeer(authority, 1), await startPeer(authority, 2, { isReplaying: true })];
+    const vote: Message = {
+      type: 'voteReply',
+      from: 1,
+      to: 2,
+      term: 1,
+      isRejected: false,
+      commit: 0,
+      commitTerm: 0,
+    };
+    one.transport.setMembers([one.member, two.member], []);
+    await until('a heartbeat arrives', () => {
+      one.transport.send([vote, heartbeat]);
+      return two.received.length > 0;
+    });
+    expect(two.received).not.toContainEqual(vote);
+    two.transport.setClones(new Map());
+    one.transport.send([vote]);
+    await until('the vote arrives', () => two.received.some(({ type }) => type === 'voteReply'));
   });
 
   test('opens no connections after it is closed, even if a peer connects', async () => {

@@ -8,12 +8,15 @@ import { startKeepalive } from '../keepalive.ts';
 import type { AcceptedSocket } from '../manager-server.ts';
 import type { TlsMaterial } from '../tls-options.ts';
 import {
+  CLONED_REASON,
   CLOSE_CLONED,
   CLOSE_REMOVED,
   REMOVED_REASON,
   admit,
   epochToAdopt,
+  isClone,
   type Admission,
+  type ManagerClones,
 } from './admission.ts';
 import { firstAlive, conflictingSockets } from './clone-probe.ts';
 import { PeerLink } from './peer-link.ts';
@@ -47,6 +50,8 @@ export interface RaftTransportOptions {
 /** The maximum number of addresses learned from incoming connections. */
 const LEARNED_MAX = 64;
 
+const ELECTION_TYPES = new Set<Message['type']>(['preVote', 'preVoteReply', 'vote', 'voteReply']);
+
 const epochOf = (query: AcceptedSocket['query']): number | undefined =>
   query['begun'] === undefined ? undefined : Number(query['begun']);
 
@@ -78,6 +83,7 @@ export class RaftTransport {
   readonly #incoming = new Map<number, Set<AcceptedSocket>>();
   #members: readonly Member[] = [];
   #removed: readonly number[] = [];
+  #clones: ManagerClones | undefined;
   #isClosed = false;
 
   constructor(options: RaftTransportOptions) {
@@ -100,7 +106,30 @@ export class RaftTransport {
         socket.close(CLOSE_REMOVED, REMOVED_REASON);
       }
     }
+    this.#dropClones();
     this.#syncPeers();
+  }
+
+  /** Sets the known clones. Until the first call, any peer may be one, so election messages are dropped. */
+  setClones(clones: ManagerClones): void {
+    this.#clones = clones;
+    this.#dropClones();
+    this.#syncPeers();
+  }
+
+  /** Whether a connection comes from a known clone of a manager. */
+  isFromClone({ peer, remoteAddress }: AcceptedSocket): boolean {
+    const local = { members: this.#members, clones: this.#clones ?? new Map() };
+    return isClone({ nodeId: peer?.nodeId ?? '', remoteAddress }, local);
+  }
+
+  #dropClones(): void {
+    for (const [raftId, sockets] of this.#incoming) {
+      for (const { socket } of [...sockets].filter((accepted) => this.isFromClone(accepted))) {
+        this.#learned.delete(raftId);
+        socket.close(CLOSE_CLONED, CLONED_REASON);
+      }
+    }
   }
 
   #syncPeers(): void {
@@ -262,7 +291,7 @@ export class RaftTransport {
 
   #serve(accepted: AcceptedSocket): void {
     const { socket, query, peer } = accepted;
-    const admission = this.#admit(query, peer?.nodeId ?? '');
+    const admission = this.#admit(accepted);
     if (!admission.isAccepted) {
       this.#options.logger.warn(
         { peer: peer?.nodeId, reason: admission.reason },
@@ -278,12 +307,16 @@ export class RaftTransport {
     const from = Number(query['from']);
     const epochMs = epochOf(query);
     socket.on('message', (data: Buffer) => {
+      // A socket that is closing still delivers messages.
+      if (this.isFromClone(accepted)) {
+        return;
+      }
       this.#adoptEpoch(from, epochMs);
       try {
         const frame = decodeRaftFrame(data);
         const messages =
           frame.kind === 'messages' ? frame.messages : [snapshots.add(frame)].filter((m) => m !== undefined);
-        this.#options.onMessages(messages.filter((message) => this.#isAddressed(message, from)));
+        this.#options.onMessages(messages.filter((message) => this.#isAllowed(message, from)));
       } catch (error) {
         this.#options.logger.warn(
           { peer: peer?.nodeId, err: error },
@@ -315,16 +348,21 @@ export class RaftTransport {
   }
 
   /** A connection may only carry messages from its own member to this one. */
-  #isAddressed(message: Message, from: number): boolean {
-    return message.from === from && message.to === this.#options.self().raftId;
+  #isAllowed(message: Message, from: number): boolean {
+    return (
+      message.from === from &&
+      message.to === this.#options.self().raftId &&
+      (this.#clones !== undefined || !ELECTION_TYPES.has(message.type))
+    );
   }
 
-  #admit(query: AcceptedSocket['query'], nodeId: string): Admission {
+  #admit({ query, peer, remoteAddress }: AcceptedSocket): Admission {
     const { self, epochMs } = this.#options;
     return admit(
       {
         version: query['v'],
-        nodeId,
+        nodeId: peer?.nodeId ?? '',
+        remoteAddress,
         from: Number(query['from']),
         to: Number(query['to']),
         epochMs: epochOf(query),
@@ -334,6 +372,7 @@ export class RaftTransport {
         isClosed: this.#isClosed,
         members: this.#members,
         removed: this.#removed,
+        clones: this.#clones ?? new Map(),
         epochMs: epochMs(),
       },
     );
@@ -343,10 +382,13 @@ export class RaftTransport {
     const raftId = Number(query['from']);
     const addr = query['addr'] ?? '';
     const existing = this.#members.find((member) => member.raftId === raftId);
-    if (addr !== '' && existing?.addr !== addr && this.#learned.size < LEARNED_MAX) {
+    if (existing?.addr === addr) {
+      // A clone may have announced another address while this member was away.
+      this.#learned.delete(raftId);
+    } else if (addr !== '' && this.#learned.size < LEARNED_MAX) {
       this.#learned.set(raftId, { raftId, nodeId, addr });
-      this.#syncPeers();
     }
+    this.#syncPeers();
   }
 
   /** Whether the bulk link to a member is up. */

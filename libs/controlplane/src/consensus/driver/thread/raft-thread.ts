@@ -15,6 +15,7 @@ import { SocketChannel, peerClient } from '../../../transport/dial-channel.ts';
 import { ManagerServer, serverPath, type ServerPath } from '../../../transport/manager-server.ts';
 import { isValidExceptForDates } from '../../../transport/peer-identity.ts';
 import { AddressTracker } from '../../../transport/raft/address-tracker.ts';
+import { CLONED_REASON, CLOSE_CLONED } from '../../../transport/raft/admission.ts';
 import { RaftTransport } from '../../../transport/raft/raft-transport.ts';
 import { RAFT_FRAME_BYTES_MAX } from '../../../transport/raft/raft-wire.ts';
 import { CallServer } from '../../../transport/rpc-server.ts';
@@ -229,7 +230,14 @@ class RaftThread {
     );
     paths.set(
       endpoint.path,
-      serverPath(endpoint, (accepted) => calls.accept(new SocketChannel(accepted))),
+      serverPath(endpoint, (accepted) => {
+        // A clone must not report its address as the member's.
+        if (this.#transport.isFromClone(accepted)) {
+          accepted.socket.close(CLOSE_CLONED, CLONED_REASON);
+        } else {
+          calls.accept(new SocketChannel(accepted));
+        }
+      }),
     );
   }
 
@@ -237,6 +245,9 @@ class RaftThread {
     const { membership } = this.#node;
     const members = membership.members.length > 0 ? membership.members : member.peers;
     this.#transport.setMembers(members, membership.removed);
+    if (this.#options.admission !== 'named') {
+      this.#transport.setClones(new Map());
+    }
     if (this.#options.origin.kind === 'forceNewCluster') {
       this.#removal.clear();
     } else if (this.#removal.isSet) {
@@ -325,6 +336,7 @@ class RaftThread {
         break;
       case 'admit':
         this.#admin.admit(command.nodeIds);
+        this.#transport.setClones(command.clones);
         break;
       case 'setAddress':
         this.#request(command.id, (done) => {
