@@ -204,7 +204,7 @@ test('a single file and the data root are refused', async () => {
   await expect(stage(link)).rejects.toThrow('overlaps the data root');
 });
 
-test('a mount that does not respond blocks no other directory', async () => {
+test.each(['server:/files', '/srv/files'])('a hung mount of %s blocks no other directory', async (source) => {
   const [target, healthy] = [directory(), directory('rows')];
   const links = ['a', 'b', 'c', 'd', 'e'].map((name) => join(dirname(target), name));
   links.forEach((link) => symlinkSync(target, link));
@@ -212,7 +212,7 @@ test('a mount that does not respond blocks no other directory', async () => {
   // A FUSE mount without a server.
   const fd = openSync('/dev/fuse', 'r+');
   mount({
-    source: 'dead',
+    source,
     target,
     type: 'fuse',
     data: `fd=${String(fd)},rootmode=40000,user_id=0,group_id=0`,

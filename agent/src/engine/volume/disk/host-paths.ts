@@ -24,8 +24,17 @@ export interface LocalPath {
   readonly mounts: MountEntry[];
 }
 
-const isRemote = ({ type }: MountEntry): boolean =>
-  isNetworkFileSystem(type) || ['fuse', 'fuseblk', 'autofs'].includes(type);
+/** FUSE file systems that pool, encrypt or provide local disks, and need not report a path as their source. */
+const LOCAL_FUSE_TYPES =
+  /^fuse\.(?:mergerfs|mhddfs|shfs|unionfs(?:-fuse)?|fuse-overlayfs|bindfs|encfs|gocryptfs|cryfs|securefs|zfs)$/;
+const LOCAL_SOURCE = /^\/(?!\/|dev\/fuse$)/;
+
+/** Whether the files of a mount may be on another host. Most FUSE file systems are clients of a server. */
+export function isRemote({ type, source }: MountEntry): boolean {
+  return /^fuse(?:\.|$)/.test(type)
+    ? !LOCAL_FUSE_TYPES.test(type) && !LOCAL_SOURCE.test(source)
+    : type === 'autofs' || isNetworkFileSystem(type);
+}
 
 /**
  * Accesses host paths whose file system may hang. This process never touches a network mount, and a local disk occupies

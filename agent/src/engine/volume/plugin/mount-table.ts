@@ -8,6 +8,8 @@ export interface MountEntry {
   /** The per-mount options, such as `ro` and `nosuid`. */
   readonly flags: readonly string[];
   readonly type: string;
+  /** The device, or what the file system reports in its place. */
+  readonly source: string;
 }
 
 export function parseMountTable(mountinfo: string): MountEntry[] {
@@ -18,7 +20,8 @@ export function parseMountTable(mountinfo: string): MountEntry[] {
     const point = escaped.replaceAll(/\\([0-7]{3})/g, (_, octal: string) =>
       String.fromCharCode(Number.parseInt(octal, 8)),
     );
-    return point === '' ? [] : [{ device, point, flags: flags.split(','), type: after.split(' ')[0] ?? '' }];
+    const [type = '', source = ''] = after.split(' ');
+    return point === '' ? [] : [{ device, point, flags: flags.split(','), type, source }];
   });
 }
 
