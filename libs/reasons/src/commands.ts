@@ -93,6 +93,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'replication.lagging': ['swarm volume standbys {volume}'],
   'replication.unprotected': ['swarm volume standbys {volume}'],
   'replication.firstSync': ['swarm volume standbys {volume}'],
+  'replication.failoverBlocked': ['swarm service update --standbys 1 {self}'],
   'replication.diverged': ['swarm volume rm {volume} --node {node}'],
   'image.notfound': ['swarm service update --image IMAGE {self}'],
   'image.auth': ['{command}', 'swarm registry login --username NAME {registry}'],

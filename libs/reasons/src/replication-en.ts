@@ -28,6 +28,8 @@ export const replicationEn = {
     'replication.unreachable': 'The standby of volume {volume} on {standby} is unreachable.',
     'replication.unprotected': 'Volume {volume} has no current standby.',
     'replication.firstSync': 'Volume {volume} has no standby until its first sync has completed.',
+    'replication.failoverBlocked':
+      '{self} cannot fail over automatically, because its data in {volume} on {node} has no standby.',
     'replication.diverged':
       'Volume {volume} on {node} holds the last writes to {origin}, which no standby received before a failover.',
     'volume.promoted':
@@ -65,6 +67,8 @@ export const replicationEn = {
     'replication.unprotected':
       'Check the progress of its standbys. Until one is current, the volume does not fail over.',
     'replication.firstSync': 'No action is needed.',
+    'replication.failoverBlocked':
+      'Set the label skep.standbys. If the data may be lost, set skep.disposable instead.',
     'replication.diverged':
       'To inspect it, run “docker run --rm -it -v {volume}:/data:ro IMAGE” on {node}. Remove it when you no longer need it.',
     'volume.promoted':

@@ -32,6 +32,8 @@ export const replicationFr = {
     'replication.unprotected': 'Le volume {volume} n’a aucune copie de secours à jour.',
     'replication.firstSync':
       'Le volume {volume} n’a pas de copie de secours avant la fin de sa première synchronisation.',
+    'replication.failoverBlocked':
+      '{self} ne peut pas basculer automatiquement, car ses données dans {volume} sur {node} n’ont aucune copie de secours.',
     'replication.diverged':
       'Le volume {volume} sur {node} contient les dernières écritures de {origin}, qu’aucune copie de secours n’a reçues avant un basculement.',
     'volume.promoted':
@@ -72,6 +74,8 @@ export const replicationFr = {
     'replication.unprotected':
       'Vérifiez la progression de ses copies de secours. Tant qu’aucune n’est à jour, le volume ne bascule pas.',
     'replication.firstSync': 'Aucune action n’est requise.',
+    'replication.failoverBlocked':
+      'Définissez le label skep.standbys. Si ces données peuvent être perdues, définissez plutôt skep.disposable.',
     'replication.diverged':
       'Pour l’inspecter, lancez « docker run --rm -it -v {volume}:/data:ro IMAGE » sur {node}. Supprimez-le quand vous n’en avez plus besoin.',
     'volume.promoted':

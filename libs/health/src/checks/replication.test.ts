@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { VolumeSetProblem, type Standby, type Volume, type VolumeSet } from '@skep/model';
+import { VolumeSetProblem, defaultClusterSpec, type Standby, type Volume, type VolumeSet } from '@skep/model';
 import { explainReason } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 import { Store, type WriteTx } from '@skep/store';
@@ -27,8 +27,20 @@ const standby = (nodeId: string, state: Standby['state'], error?: string): Stand
   ...(error && { error }),
 });
 
+const CLUSTER = {
+  id: 'cluster',
+  spec: defaultClusterSpec(),
+  ca: { certificatePem: '', keyPem: '', fingerprint: '' },
+  joinTokens: { worker: 'w', manager: 'm' },
+  addressPools: [],
+  subnetPrefixLength: 24,
+  dataPathPort: 4789,
+  volumeFailover: false,
+};
+
 /** Service `db` has its volume `data` on node `a`, and a current standby on `b`. */
 function create(tx: WriteTx, { set, isPrimaryDown, labels = {}, copy }: Scene): void {
+  tx.create('cluster', CLUSTER);
   for (const id of ['a', 'b', 'c']) {
     const state = id === 'a' && isPrimaryDown === true ? 'down' : 'ready';
     tx.create('node', {
@@ -141,4 +153,42 @@ test.each<[string, Scene, RegExp[]]>([
   ],
 ])('the check of volumes %s', (_title, scene, expected) => {
   expect(run(scene, checkVolumes)).toEqual(matching(expected));
+});
+
+test.each([
+  ['automatic', 0, [/^warning db .*fail over.* data on a\b.*skep\.standbys/]],
+  ['automatic', 1, []],
+  ['manual', 0, []],
+])('%s failover with %i standbys', (failover, standbysWanted, expected) => {
+  const set = standbysWanted === 0 ? { standbysWanted, standbys: [] } : {};
+  expect(run({ set, labels: { 'skep.failover': failover } })).toEqual(matching(expected));
+});
+
+test('a host path that binds a slot is reported if it prevents an automatic failover', () => {
+  const { value } = new Store().plan(
+    (tx) => {
+      create(tx, { labels: { 'skep.failover': 'automatic' } });
+      const { spec } = tx.get('service', 's') ?? expect.unreachable('no service');
+      const container = {
+        image: 'db',
+        mounts: [{ type: 'bind' as const, source: '/srv/pg', target: '/pg' }],
+      };
+      const foundData = { volumes: [], paths: ['/srv/pg'] };
+      tx.patch('service', 's', { spec: { ...spec, task: { container } }, foundData });
+      const users = [{ service: 'db', slot: 1 }];
+      tx.create('volume', {
+        id: 'a//srv/pg',
+        name: '/srv/pg',
+        nodeId: 'a',
+        nodeName: 'a',
+        observed: PLAIN,
+        users,
+      });
+      return checkReplication({ tx, nowMs: NOW_MS });
+    },
+    { nowMs: NOW_MS },
+  );
+  expect(value.findings.map(({ reason }) => reason)).toEqual([
+    { code: 'replication.failoverBlocked', params: { self: 'db', volume: '/srv/pg', node: 'a' } },
+  ]);
 });

@@ -1,6 +1,7 @@
 import { formatDurationMs } from '@skep/kernel';
 import {
   hasAutomaticFailover,
+  isNodeLocal,
   volumeIdOf,
   type FindingSeverity,
   type Service,
@@ -14,9 +15,11 @@ import { isRetiredSet } from '@skep/model/standby';
 import {
   VolumeIndex,
   activeStandbys,
+  isFailoverEnabled,
   isNodeReachable,
   lastNodeName,
   servicesOfSet,
+  setOf,
   transferOfSet,
 } from '@skep/orchestrator';
 import { formatNames, formatStateTime, isPromotable, stackOf, type Reason } from '@skep/reasons';
@@ -70,7 +73,38 @@ export function checkReplication({ tx, nowMs }: Pick<ClusterState, 'tx' | 'nowMs
       ...recentFailover(set, nowMs),
     ].map((finding) => ({ ...finding, ...subjects }));
   });
-  return { checked: sets.length, findings: [...findings, ...tx.list('volume').flatMap(divergedVolume)] };
+  return {
+    checked: sets.length,
+    findings: [...findings, ...blockedFailovers(index), ...tx.list('volume').flatMap(divergedVolume)],
+  };
+}
+
+/** A host path or an anonymous volume binds its slot only after the deploy, whose plan could not warn about it. */
+function blockedFailovers(index: VolumeIndex): Finding[] {
+  const { tx } = index;
+  const services = isFailoverEnabled(tx)
+    ? []
+    : tx.list('service').filter(({ spec }) => hasAutomaticFailover(spec));
+  return services.flatMap((service): Finding[] => {
+    const self = service.spec.name;
+    const copy = tx
+      .find('volume', 'user', self)
+      .filter(({ stale, observed }) => stale === undefined && observed !== undefined && isNodeLocal(observed))
+      .find(
+        (each) => (setOf(tx, each)?.standbysWanted ?? 0) === 0 && index.boundServices(each).includes(service),
+      );
+    if (copy === undefined) {
+      return [];
+    }
+    const params = { self, volume: copy.name, node: copy.nodeName };
+    return [
+      {
+        subject: serviceSubject(service),
+        severity: 'warning',
+        reason: { code: 'replication.failoverBlocked', params },
+      },
+    ];
+  });
 }
 
 /** Commands take one volume, which identifies its set. */
