@@ -50,6 +50,7 @@ export interface RaftTransportOptions {
 /** The maximum number of addresses learned from incoming connections. */
 const LEARNED_MAX = 64;
 
+const NO_CLONES: ManagerClones = new Map();
 const ELECTION_TYPES = new Set<Message['type']>(['preVote', 'preVoteReply', 'vote', 'voteReply']);
 
 const epochOf = (query: AcceptedSocket['query']): number | undefined =>
@@ -119,7 +120,7 @@ export class RaftTransport {
 
   /** Whether a connection comes from a known clone of a manager. */
   isFromClone({ peer, remoteAddress }: AcceptedSocket): boolean {
-    const local = { members: this.#members, clones: this.#clones ?? new Map() };
+    const local = { members: this.#members, clones: this.#clones ?? NO_CLONES };
     return isClone({ nodeId: peer?.nodeId ?? '', remoteAddress }, local);
   }
 
@@ -372,7 +373,7 @@ export class RaftTransport {
         isClosed: this.#isClosed,
         members: this.#members,
         removed: this.#removed,
-        clones: this.#clones ?? new Map(),
+        clones: this.#clones ?? NO_CLONES,
         epochMs: epochMs(),
       },
     );
