@@ -204,7 +204,7 @@ describe('an anonymous volume of a plugin', () => {
     cluster.change((tx) => tx.patch('service', serviceOf().id, { spec, hasSafeDefaults: undefined }));
     expect(deferredDefaultsOf(cluster.view, serviceOf())).toContain('pluginVolume');
     const update = (next: ServiceSpec) =>
-      cluster.change((tx) => updateService(tx, { service: 'db', spec: next, isDeploy: true }));
+      cluster.change((tx) => updateService(tx, { service: 'db', spec: next, origin: 'edit' }));
     update({ ...spec, mode: { type: 'replicated', replicas: 2 } });
     expect(() => update(changed(spec))).toThrow('anonymous volume');
   });
