@@ -11,7 +11,7 @@ import { debianLayer } from '@skep/lab';
 
 import { DEBIAN_PROGRAMS } from './templates/debian-programs.ts';
 
-// The scripts of a scrub with a real MariaDB and BusyBox, in namespaces of their own.
+// The scripts of a scrub with a real MariaDB and BusyBox, in separate namespaces.
 
 const scope = {
   root: '/seed',

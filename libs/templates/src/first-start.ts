@@ -80,7 +80,7 @@ const REQUIRE_PASSWORD = [
   'Require valid-user',
 ];
 
-/** Makes Apache require the secret `installer_password` for an installer. Without the user file, it admits nobody. */
+/** Makes Apache require the secret `installer_password` for an installer. Without the user file, it denies all access. */
 export const INSTALLER_GUARD: string = `# Only the user "admin" can open the installer.
     configs:
       - source: installer

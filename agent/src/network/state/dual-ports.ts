@@ -15,7 +15,7 @@ export interface DualPort {
   readonly ipv6Target?: string | undefined;
 }
 
-/** Lists the ports of the routing mesh and of local containers that nobody has bound to one family. */
+/** Lists the ports of the routing mesh and of local containers that are not bound to one family. */
 export function dualPortsOf(input: PlanInput): DualPort[] {
   const { cluster, containers, directory, host } = input;
   const isHeld = (key: string): boolean => host.heldPorts.has(key) || host.heldIpv6Ports?.has(key) === true;

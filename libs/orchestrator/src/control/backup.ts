@@ -81,7 +81,7 @@ export function backupPlanWarnings(tx: ReadTx, input: BackupPlanInput): string[]
   return warnings;
 }
 
-/** Whether a destination would be the only one, because no secondary destination remains beside it. */
+/** Whether a destination would be the only one, because no secondary destination remains. */
 export function isOnlyDestination(tx: ReadTx, place: BackupDestinationSpec): boolean {
   const secondary = tx.list('backupPlan')[0]?.secondary;
   return secondary === undefined || isSameDestination(secondary, place);

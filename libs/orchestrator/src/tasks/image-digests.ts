@@ -53,7 +53,7 @@ function revisionSpecOf(service: Service, task: Task): TaskSpec | undefined {
   return pinnedDigestOf(image) === undefined && spec.container.image === image ? spec : undefined;
 }
 
-/** A tag from before the project had signing keys stays at the digest that ran, because nobody has verified a newer one. */
+/** A tag from before the project had signing keys stays at the digest that ran, because no newer one is verified. */
 const requiresSignatures = (tx: ReadTx, { spec }: Service): boolean =>
   tx.get('project', projectOf(tx, spec.name))?.quota?.signingKeys !== undefined;
 

@@ -70,7 +70,7 @@ export function decideRestart(service: Service, task: Task, context: RestartCont
 }
 
 /**
- * Whether a service is known to end by itself. The condition `on-failure` alone does not show that, because servers have
+ * Whether a service is known to run to completion. The condition `on-failure` alone does not show that, because servers have
  * it too. A slot that has reached the default limit stays failed when the services that waited for it are removed.
  */
 function runsToCompletion(service: Service, { status, spec }: Task, { isAwaited }: RestartContext): boolean {

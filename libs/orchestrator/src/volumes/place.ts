@@ -79,7 +79,7 @@ export function bindTask(
   const node = index.tx.get('node', nodeId);
   for (const claim of claimsOf(service, task, node && identityOf(node))) {
     const copy = index.copyOn(nodeId, claim.name);
-    // Only its node can tell whether a task has such data there.
+    // Only its node knows whether a task has such data there.
     if (claim.isFound !== true && isBinding(claim, copy) && copy?.stale === undefined) {
       // Only a name with a node template can leave a stale binding under another name.
       const previous = claim.isPerNode && slot > 0 ? index.copiesFor(service, task, claim) : [];

@@ -129,7 +129,7 @@ export class VolumesController {
     if (storage !== 'network') {
       return risk;
     }
-    // Only the node can tell a plugin, which may delete the data, from an NFS mount.
+    // Only the node can distinguish a plugin, which may delete the data, from an NFS mount.
     const volumes = await this.hosts.send(nodeId, { ask: 'volumes', measure: false });
     const { driver } = volumes.find((each) => each.name === name) ?? {};
     return isPluginDriver(driver) ? `is stored by the plugin ${driver ?? ''}` : risk;

@@ -75,7 +75,7 @@ export async function runBackup(
     throw new SwarmError('failed_precondition', record.error);
   }
   const missing = missingBackupParts(record);
-  // Nobody waits for a scheduled backup. Its record raises the alert.
+  // No client waits for a scheduled backup. Its record raises the alert.
   if (missing.length > 0 && request.isManual === true) {
     throw new SwarmError('failed_precondition', `backup ${record.name} is incomplete: ${missing.join('; ')}`);
   }

@@ -1,4 +1,4 @@
-// A bot pushes to the repository itself, but nobody has reviewed the dependencies that it proposes.
+// A bot pushes to the repository itself, but the dependencies that it proposes are unreviewed.
 
 /** Gitea does not mark bots, and a self-hosted Renovate has an ordinary account on any server. */
 const BOT_NAME =

@@ -212,7 +212,7 @@ export class SourceWatcher<C extends Requester> {
   async #isGone(git: StackGit, { head, isAdmitted }: Preview): Promise<boolean> {
     if (head.pullRequest !== undefined) {
       const state = await this.#forge?.stateOfRequest(head.pullRequest.number);
-      // A deleted request cannot be told from a hidden one, so only its expiry removes a preview with data.
+      // A deleted request is indistinguishable from a hidden one, so only its expiry removes a preview with data.
       return state === 'closed' || (state === 'notFound' && isAdmitted !== true);
     }
     return this.#withGit(git, (source, signal) =>

@@ -29,7 +29,7 @@ export interface UsersSecret {
   readonly data?: Uint8Array;
 }
 
-/** Returns the password that protects the previews, unless they are public or have users of their own. */
+/** Returns the password that protects the previews, unless they are public or have their own users. */
 export const generatedPasswordOf = ({ isPublic, basicAuth, password }: PreviewSettings): string | undefined =>
   isPublic === true || basicAuth !== undefined ? undefined : password;
 

@@ -53,7 +53,7 @@ export function resolvePreview(tx: ReadTx, source: string, ref: string): Preview
   return found;
 }
 
-/** Whether nobody with write access has chosen the code of a head. */
+/** Whether no user with write access has chosen the code of a head. */
 export const needsApproval = ({ pullRequest, isBot }: PreviewHead): boolean =>
   pullRequest?.isFork === true || isBot === true;
 
