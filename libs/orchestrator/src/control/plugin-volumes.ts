@@ -1,4 +1,11 @@
-import { DISPOSABLE_LABEL, isLabelSet, isPluginDriver, type Mount, type ServiceSpec } from '@skep/model';
+import {
+  DISPOSABLE_LABEL,
+  isJobMode,
+  isLabelSet,
+  isPluginDriver,
+  type Mount,
+  type ServiceSpec,
+} from '@skep/model';
 
 import { invalidField } from './env.ts';
 
@@ -7,7 +14,7 @@ import { invalidField } from './env.ts';
  * cannot keep an anonymous one.
  */
 export function anonymousPluginMountOf({ labels, mode, task }: ServiceSpec): Mount | undefined {
-  return mode.type.endsWith('-job') || isLabelSet(labels, DISPOSABLE_LABEL)
+  return isJobMode(mode) || isLabelSet(labels, DISPOSABLE_LABEL)
     ? undefined
     : task.container.mounts?.find(
         ({ type, source = '', readOnly, volume }) =>

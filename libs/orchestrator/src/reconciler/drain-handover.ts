@@ -42,9 +42,11 @@ interface Successors {
 /** Returns the handover of a slot whose node is drained or no longer matches the constraints. Without one, the task is evicted. */
 export function handoverOf(slot: Slot, input: ReconcileInput, plan: TaskPlan): Handover | undefined {
   const running = slot.tasks.filter((task) => isActive(task) && isRunning(task));
+  // A task that is still starting is worth keeping only if no other one runs.
+  const candidates = running.length > 0 ? running : slot.tasks;
   const excluded =
     input.service.spec.mode.type === 'replicated'
-      ? running.findLast((task) => isExcluded(task, input) && evictionCauseOf(task, input) !== undefined)
+      ? candidates.findLast((task) => isExcluded(task, input) && evictionCauseOf(task, input) !== undefined)
       : undefined;
   const serving = excluded ?? running.find((task) => isOnDrainedNode(task, input));
   if (serving === undefined) {

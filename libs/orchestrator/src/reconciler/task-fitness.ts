@@ -21,9 +21,12 @@ export type Eviction = UnfitCause | TaskReason;
 const isConstraint = (cause: Eviction | undefined): boolean =>
   typeof cause === 'object' ? cause.code === 'sched.constraint' : cause === 'constraint';
 
+/** A task that is reported as starting may be healthy already. */
+const hasStarted = (task: Task): boolean => isRunning(task) || task.status.state === 'starting';
+
 /** Whether a task runs on a node that no longer matches its constraints, and has no other reason to leave. */
 export const isExcluded = (task: Task, input: ReconcileInput): boolean =>
-  isActive(task) && isRunning(task) && isConstraint(leaveCauseOf(task, input));
+  isActive(task) && hasStarted(task) && isConstraint(leaveCauseOf(task, input));
 
 /**
  * Returns why a task must leave its node. New placement rules do not evict: the rollout replaces such tasks. An excluded
@@ -31,7 +34,7 @@ export const isExcluded = (task: Task, input: ReconcileInput): boolean =>
  */
 export function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | undefined {
   const cause = leaveCauseOf(task, input);
-  return isConstraint(cause) && isRunning(task) && isIrreplaceable(task, input) ? undefined : cause;
+  return isConstraint(cause) && hasStarted(task) && isIrreplaceable(task, input) ? undefined : cause;
 }
 
 /** A job would repeat its work on another node. A global service has no replacements, so any task on a matching node counts. */

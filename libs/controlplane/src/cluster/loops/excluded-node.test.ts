@@ -169,3 +169,24 @@ test.each<[string, Partial<ServiceSpec>]>([
     [before[0], 'complete'],
   ]);
 });
+
+test.each<[string, Partial<ServiceSpec>]>([
+  ['a replica', {}],
+  ['a global task', { mode: { type: 'global' } }],
+  ['a job', { mode: { type: 'global-job' } }],
+])('%s that is still starting stays too, because it may be healthy already', (_, changes) => {
+  const cluster = setUp(2);
+  cluster.patchNode('n1', { labels: { tier: 'web' } });
+  const id = deploy(cluster, aSpec('web', 1, { task: TASK, ...changes }));
+  cluster.until(() => cluster.tasks(id)[0]?.status.state === 'ready');
+  const taskId = cluster.tasks(id)[0]!.id;
+  const report = (state: 'starting' | 'running') =>
+    cluster.run((tx) => tx.setTaskStatus(taskId, { state, message: state, atMs: tx.nowMs }));
+  cluster.silent.add('n1');
+  report('starting');
+  cluster.patchNode('n1', { labels: { tier: 'wbe' } });
+  cluster.pass(10_000);
+  report('running');
+  cluster.pass(10_000);
+  expect(cluster.running(id).map((task) => task.id)).toEqual([taskId]);
+});
