@@ -26,5 +26,5 @@ function matchersOf(pattern: string): readonly ((part: string) => boolean)[] {
       `invalid filter 'reference=${pattern.slice(0, 200)}': syntax error in pattern`,
     );
   }
-  return pattern.split(/\/(?![^[]*\])/).map(nameMatcher);
+  return pattern.split(/\/(?![^[]*\])/).map((name) => nameMatcher(name));
 }

@@ -18,7 +18,7 @@ beforeEach(() => {
 const current = (): Service => store.view.byName('service', 'web')!;
 const imageOf = (task: Task, pinDigests = true): string => imageOfTask(current(), task, { pinDigests }).image;
 const deploy = (spec: ServiceSpec, isRollback = false): Service =>
-  store.run((tx) => updateService(tx, { service: 'web', spec, isRollback }));
+  store.run((tx) => updateService(tx, { service: 'web', spec, origin: isRollback ? 'rollback' : undefined }));
 
 function aTask(): Task {
   const { id: serviceId, spec, specVersion } = current();

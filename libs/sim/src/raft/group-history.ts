@@ -89,8 +89,22 @@ export class GroupHistory {
     const { members, removed } = receiver.running.membership;
     const nodeId = members.find(({ raftId }) => raftId === from)?.nodeId ?? '';
     const admission = admit(
-      { version: String(RAFT_WIRE_VERSION), nodeId, from, to, epochMs: this.#announcedEpochMs(from) },
-      { raftId: to, isClosed: false, members, removed, epochMs: this.#epochOf(to).epochMs },
+      {
+        version: String(RAFT_WIRE_VERSION),
+        nodeId,
+        remoteAddress: '',
+        from,
+        to,
+        epochMs: this.#announcedEpochMs(from),
+      },
+      {
+        raftId: to,
+        isClosed: false,
+        members,
+        removed,
+        clones: new Map(),
+        epochMs: this.#epochOf(to).epochMs,
+      },
     );
     if (!admission.isAccepted && admission.code === CLOSE_REMOVED && this.#plant !== 'ignoreRemoval') {
       this.#evicted.add(from);

@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 
 import { TestStore, aSpec } from '../../testing/test-store.ts';
 import { rotatePayload } from '../rotate-payload.ts';
-import { deployStack, type DeployStackInput, type StackChange } from './stack.ts';
+import type { StackChange } from './stack-service.ts';
+import { deployStack, type DeployStackInput } from './stack.ts';
 
 const labels = { [STACK_LABEL]: 'shop' };
 const spec = { name: 'shop_pw', labels };
