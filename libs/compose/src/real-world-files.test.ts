@@ -442,10 +442,13 @@ describe('keys that Compose prints unchanged', () => {
   });
 });
 
-test('warns about an empty file that is not copied with its directory', () => {
+test('an empty file is copied with its directory', () => {
   const files = { 'pkg/__init__.py': bytes(''), 'pkg/a.py': bytes('a') };
-  expect(read(web('volumes: [./pkg:/pkg:ro]'), { files }).messages).toEqual([
-    expect.stringMatching(/empty files .*: pkg\/__init__\.py$/),
+  const parsed = read(web('volumes: [./pkg:/pkg:ro]'), { files });
+  expect(parsed.messages).toEqual([]);
+  expect(container(parsed)?.configs?.map(({ file }) => file?.name)).toEqual([
+    '/pkg/__init__.py',
+    '/pkg/a.py',
   ]);
 });
 
