@@ -446,10 +446,7 @@ test('an empty file is copied with its directory', () => {
   const files = { 'pkg/__init__.py': bytes(''), 'pkg/a.py': bytes('a') };
   const parsed = read(web('volumes: [./pkg:/pkg:ro]'), { files });
   expect(parsed.messages).toEqual([]);
-  expect(container(parsed)?.configs?.map(({ file }) => file?.name)).toEqual([
-    '/pkg/__init__.py',
-    '/pkg/a.py',
-  ]);
+  expect(container(parsed)?.configs?.map(({ file }) => file.name)).toEqual(['/pkg/__init__.py', '/pkg/a.py']);
 });
 
 test('restart conditions that become any share one warning', () => {
