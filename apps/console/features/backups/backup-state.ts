@@ -28,8 +28,12 @@ export function stacksOf({ rev, stack, volumes = [] }: Backup): readonly string[
 
 /** The volumes and images that a backup lacks, each with its error. */
 export function failedParts({ volumes = [], images = [] }: Backup): readonly string[] {
-  return [...volumes.map((each) => ({ ...each, name: `${each.name} (${each.node})` })), ...images].flatMap(
-    ({ name, error }) => (error === undefined ? [] : [`${name}: ${error}`]),
+  const named = volumes.map((each) => ({
+    ...each,
+    name: each.name === '' || each.node === '' ? each.name + each.node : `${each.name} (${each.node})`,
+  }));
+  return [...named, ...images].flatMap(({ name, error }) =>
+    error === undefined ? [] : [`${name}: ${error}`],
   );
 }
 

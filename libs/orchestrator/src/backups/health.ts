@@ -58,7 +58,8 @@ export function missingBackupParts(record: Pick<BackupRecord, 'volumes' | 'image
   const { volumes = [], images = [], history } = record;
   return [
     ...volumes.map(({ node, name, error }) => ({
-      part: `volume ${[node, name].filter((each) => each !== '').join('/')}`,
+      // An entry without a name stands for a node that could not list its volumes.
+      part: name === '' ? `the volumes of ${node}` : `volume ${node === '' ? '' : `${node}/`}${name}`,
       error,
     })),
     ...images.map(({ name, error }) => ({ part: `image ${name}`, error })),
