@@ -282,7 +282,8 @@ describe('host resources', () => {
     await curl(file('/new'), ['-X', 'PUT', '--data-binary', 'from afar']);
     expect(await fixture.dockerOk('h2', 'exec', 'plain', 'cat', '/data/new')).toBe('from afar');
     expect((await curl('/api/v1/containers/plain?node=h2&force=true', ['-X', 'DELETE'])).status).toBe(200);
-    expect((await curl('/api/v1/volumes/stuff?node=h2', ['-X', 'DELETE'])).status).toBe(200);
+    expect((await curl('/api/v1/volumes/stuff?node=h2', ['-X', 'DELETE'])).status).toBe(412);
+    expect((await curl('/api/v1/volumes/stuff?node=h2&force=true', ['-X', 'DELETE'])).status).toBe(200);
     expect(await fixture.dockerOk('h2', 'volume', 'ls', '-q')).not.toContain('stuff');
   });
 });

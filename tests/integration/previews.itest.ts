@@ -188,7 +188,7 @@ test('a commit that requests host access, or does not build, fails and leaves th
     Dockerfile: `FROM ${fixture.image}\nRUN false`,
   });
   await hasStatus(broken, { state: 'failure' });
-  expect((await fixture.swarm('h1', 'doctor')).stdout).toContain('previews--shop-pr-1');
+  expect((await fixture.swarm('h1', 'doctor')).stdout).toContain('Previews of shop have failed: shop-pr-1.');
   expect(await preview(1)).toBe('v3 pink none of-previews 200');
 });
 

@@ -162,7 +162,7 @@ test('moves back over its stale copies, after which an empty project can be remo
   await sql('production--shop', 'insert into orders values (4)');
   await swarm('stack', 'move', 'production--shop', '--to', 'default', '--yes');
   await expectServing('shop', 7);
-  await swarm('volume', 'rm', '--node', 'h3', 'staging--shop_data');
-  await swarm('volume', 'rm', '--node', 'h2', 'staging--shop_cache');
+  await swarm('volume', 'rm', '--force', '--node', 'h3', 'staging--shop_data');
+  await swarm('volume', 'rm', '--force', '--node', 'h2', 'staging--shop_cache');
   await vi.waitFor(() => swarm('project', 'rm', 'staging'), EVENTUALLY);
 });

@@ -15,6 +15,7 @@ export PASSWORD="$(cat "$POSTGRES_PASSWORD_FILE")"
 exec su postgres -c '
   if [ ! -f "$PGDATA/PG_VERSION" ]; then
     echo "$PASSWORD" | "$BIN/initdb" --no-sync --wal-segsize=1 --pwfile=/dev/fd/0 --auth-host=scram-sha-256
+    echo host all all all scram-sha-256 >>"$PGDATA/pg_hba.conf"
   fi
   exec "$BIN/postgres" -c listen_addresses=0.0.0.0 -c shared_buffers=1MB -c jit=off'
 `;

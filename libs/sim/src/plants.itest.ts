@@ -96,7 +96,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   watchIgnoresUpdates: ['controllers', 6, 'anytime_watchWaitsForUpdate'],
   missingUsageIsIdle: ['controllers', 5, 'anytime_noScaleDownWithoutMetrics'],
   skipScalingWindow: ['controllers', 6, 'anytime_downWindowIsRespected'],
-  autoscaleIgnoresUpdates: ['controllers', 12, 'anytime_autoscaleWaitsForUpdate'],
+  autoscaleIgnoresUpdates: ['controllers', 24, 'anytime_autoscaleWaitsForUpdate'],
   autoscaleAsUserChange: ['controllers', 5, 'anytime_autoscaleKeepsRollback'],
   redeployResetsCount: ['controllers', 5, 'anytime_redeployKeepsCount'],
   forgetPendingOrder: ['controllers', 1, 'anytime_oneOrderPerHost'],

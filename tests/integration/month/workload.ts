@@ -57,6 +57,8 @@ export class Workload {
       deploy: { replicas: CHURN.replicas, update_config: UPDATE },
     };
     await Promise.all([this.#deploy('base', { services: { churn } }), this.#deployStack('shop', -1)]);
+    // A backup fails until the volume exists.
+    await this.#runJobs('shop_job');
     await this.#call('PUT', '/cluster/backup-schedule', {
       destination: { type: 'folder', path },
       frequency: { type: 'interval', intervalMs: 30 * 86_400_000 },

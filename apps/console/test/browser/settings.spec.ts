@@ -60,6 +60,9 @@ test.describe('backups', () => {
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Directory', { exact: true }).fill(join(folder, 'nowhere'));
     await expect(dialog.getByLabel('Latest')).toHaveValue('3');
+    // The fake cluster has no agents that could send volumes.
+    await expect(dialog.getByLabel('Volumes', { exact: true })).toHaveValue('all');
+    await dialog.getByLabel('Volumes', { exact: true }).selectOption('none');
     await dialog.getByLabel('Passphrase').fill('correct horse battery');
     await dialog.getByRole('button', { name: 'Save' }).click();
     await expect(dialog.getByRole('alert')).toContainText('nowhere');
