@@ -24,7 +24,7 @@ const run = (steps: readonly { script: string }[]): string =>
   steps.map(({ script }) => `sh -c ${shellQuoteIfNeeded(script)}`).join('\n');
 
 const SCENARIO = `/bin/busybox --install -s /bin
-export PATH=/usr/sbin:/usr/bin:/bin MARIADB_ROOT_PASSWORD=secret MYSQL_PWD=secret
+export PATH=/usr/sbin:/usr/bin:/bin TMPDIR=/tmp MARIADB_ROOT_PASSWORD=secret MYSQL_PWD=secret
 mkdir -p /etc /tmp /run/mysqld /seed/notes /seed/result
 echo root:x:0:0::/:/bin/sh >/etc/passwd
 printf '[mariadbd]\\nuser=root\\ndatadir=/seed/volumes/data\\ninnodb_log_file_size=4M\\nskip-name-resolve\\n' >/etc/my.cnf
