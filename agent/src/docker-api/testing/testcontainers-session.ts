@@ -5,7 +5,9 @@ import { join } from 'node:path';
 
 import { DockerComposeEnvironment, GenericContainer, Network, Wait } from 'testcontainers';
 
-const WEB = 'echo hello > /tmp/index.html; echo serving; exec httpd -f -p 80 -h /tmp';
+/** httpd listens before it detaches, so the file and the log line mean that it serves. */
+const WEB =
+  'echo hello > /tmp/index.html; httpd -p 80 -h /tmp; echo serving | tee /tmp/ready; exec sleep 1000';
 const directory = process.argv[2] ?? '';
 
 async function read(url: string): Promise<string> {
@@ -18,7 +20,7 @@ async function useWaitStrategies(): Promise<Readonly<Record<string, string>>> {
     ports: Wait.forListeningPorts(),
     log: Wait.forLogMessage('serving'),
     http: Wait.forHttp('/index.html', 80),
-    command: Wait.forSuccessfulCommand('test -f /tmp/index.html'),
+    command: Wait.forSuccessfulCommand('test -f /tmp/ready'),
     health: Wait.forHealthCheck(),
   };
   const pages: Record<string, string> = {};
