@@ -201,6 +201,8 @@ test('the dumps in a backup restore PostgreSQL, MariaDB and Redis', async () => 
       keep: { last: 1 },
       passphrase: 'only for this test, of course',
       volumes: ['postgres_backup', 'wordpress_backup', 'redis_backup', 'redis_data'],
+      // The stand-ins are in no registry, and add up to 2 GiB.
+      images: false,
     },
   });
   await swarm('backup run');
