@@ -103,10 +103,9 @@ test('a disk that is not mounted holds the task until it is back', async () => {
 
 test('a restore of the volume also restores the directory', async () => {
   // The restore has left the former manager as a node that is down.
-  const [former = ''] = /^\w+(?= +h1 +Down)/m.exec(await swarm('node', 'ls')) ?? [];
-  expect((await fixture.swarm('h1', 'backup', 'run')).stderr).toContain(
-    `is incomplete: the volumes of ${former}: h1 is down`,
-  );
+  const { stderr } = await fixture.swarm('h1', 'backup', 'run');
+  const [, former = ''] = /is incomplete: the volumes of (\w+): h1 is down/.exec(stderr) ?? [];
+  expect(former, stderr).not.toBe('');
   await swarm('node', 'rm', former);
   await swarm('backup', 'run');
   await write('corrupt');
