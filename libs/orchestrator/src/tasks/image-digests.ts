@@ -1,4 +1,4 @@
-import { defined, encodeCbor, sha256Hex, memoizeByObject } from '@skep/kernel';
+import { defined, encodeCbor, isDeepEqual, sha256Hex, memoizeByObject } from '@skep/kernel';
 import {
   compareTaskStates,
   imagesOf,
@@ -69,22 +69,26 @@ function otherTagsOf({ container }: TaskSpec): string[] {
 
 const tagHashOf = (tag: string): string => sha256Hex(encodeCbor(tag)).slice(0, HASH_LENGTH);
 
+function storedTagDigest({ imageDigests }: Service, tag: string): string | undefined {
+  const key = tagHashOf(tag);
+  return imageDigests?.find(({ specHash }) => specHash === key)?.digest;
+}
+
 /** Returns the digest at which the signing keys of a project hold the tag of an image mount or `pre_start` step. */
 export function tagDigestOf(tx: ReadTx, service: Service, tag: string): string | undefined {
-  return requiresSignatures(tx, service)
-    ? service.imageDigests?.find(({ specHash }) => specHash === tagHashOf(tag))?.digest
-    : undefined;
+  return requiresSignatures(tx, service) ? storedTagDigest(service, tag) : undefined;
 }
 
 /** Adds the digests of {@link tagDigestOf} to the images of a container. Returns the same object if there are none. */
 export function withTagDigests(tx: ReadTx, service: Service, container: ContainerSpec): ContainerSpec {
-  const pinned = (image: string): string => {
-    const digest = tagDigestOf(tx, service, image);
+  if (!requiresSignatures(tx, service)) {
+    return container;
+  }
+  const pinned = mapImages(container, (image) => {
+    const digest = storedTagDigest(service, image);
     return digest === undefined ? image : `${image}@${digest}`;
-  };
-  return imagesOf(container).some((image) => pinned(image) !== image)
-    ? mapImages(container, pinned)
-    : container;
+  });
+  return isDeepEqual(pinned, container) ? container : pinned;
 }
 
 /** Returns the tags that new tasks of a service would resolve, each with the key under which its digest is stored. */
