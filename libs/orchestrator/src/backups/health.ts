@@ -1,5 +1,6 @@
 import { defined } from '@skep/kernel';
 import type { BackupDrill, BackupRecord, BackupState, SavedImage } from '@skep/model';
+import { failedBackupParts, type BackupParts } from '@skep/model/backup-parts';
 
 export type BackupResult = Omit<BackupRecord, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs' | 'failures'>;
 
@@ -54,18 +55,8 @@ export function backupStateOf(record: Omit<BackupResult, 'place'>): BackupState 
 }
 
 /** Lists the parts that are missing from a backup, each with its error. */
-export function missingBackupParts(record: Pick<BackupRecord, 'volumes' | 'images' | 'history'>): string[] {
-  const { volumes = [], images = [], history } = record;
-  return [
-    ...volumes.map(({ node, name, error }) => ({
-      // An entry without a name stands for a node that could not list its volumes.
-      part: name === '' ? `the volumes of ${node}` : `volume ${node === '' ? '' : `${node}/`}${name}`,
-      error,
-    })),
-    ...images.map(({ name, error }) => ({ part: `image ${name}`, error })),
-    { part: 'history database', error: history?.error },
-  ].flatMap(({ part, error }) => (error === undefined ? [] : [`${part}: ${error}`]));
-}
+export const missingBackupParts = (record: BackupParts): string[] =>
+  failedBackupParts(record).map(({ part, error }) => `${part}: ${error}`);
 
 /** `suspect`: it failed a drill, or another part of its backup is damaged. It may restore, but supersedes no other. */
 type CopyHealth = 'good' | 'suspect' | 'damaged';

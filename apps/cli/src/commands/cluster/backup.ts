@@ -1,5 +1,6 @@
 import type { BodyOf, Client, ResponseOf } from '@skep/contract';
 import { SwarmError, defined, formatBytes, formatDurationMs } from '@skep/kernel';
+import { failedBackupParts } from '@skep/model/backup-parts';
 
 import { ago, noteWarnings, print, printJson, printList, type ListOptions } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
@@ -232,16 +233,7 @@ function describeUploaded({ volumes = [], images = [] }: Backup): string {
   return counts.length === 0 ? '' : formatBytes(counts.reduce((sum, count) => sum + count));
 }
 
-/** Lists the volumes, images and history that a backup failed to save. */
-function missingParts({ volumes = [], images = [], history }: Backup): string[] {
-  return [
-    ...volumes.flatMap(({ node, name, error }) =>
-      error === undefined ? [] : [name === '' ? `the volumes of ${node}` : `volume ${node}/${name}`],
-    ),
-    ...images.flatMap(({ name, error }) => (error === undefined ? [] : [`image ${name}`])),
-    ...(history?.error === undefined ? [] : ['the history']),
-  ];
-}
+const missingParts = (backup: Backup): string[] => failedBackupParts(backup).map(({ part }) => part);
 
 /** Prints the volumes, images and history of a backup, and warns about those that are missing. */
 function printContents(backup: Backup, volumePrefix: string): void {
