@@ -130,7 +130,9 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     code: 'service.watchFailing',
     subject: 'watched',
     inject: async (cluster) => {
-      const image = `${REGISTRY}/skep/late:1`;
+      const image = `${REGISTRY}/skep/sample:late`;
+      // The registry confirms a project's access to a repository with a tag that exists.
+      await cluster.service('confirming', '--detach --replicas 0');
       cluster.defer(() => cluster.swarm('service rm watched'));
       await cluster.swarm(
         `service create --detach --name watched --replicas 0 --label skep.image.watch=1m ${image}`,
@@ -273,6 +275,8 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
       await cluster.service('picky', flags, '[ $NODE = h4 ] && sleep 9999');
       await cluster.swarm('node update --label-add picky=yes h3');
       await cluster.trySwarm('rebalance --yes picky');
+      // Waits until the slot runs on h4 again.
+      await cluster.swarm('service scale picky=4');
       return () => cluster.swarm('service update --detach --env-add NODE=h4 picky');
     },
   },

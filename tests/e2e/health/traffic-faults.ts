@@ -26,7 +26,8 @@ export const TRAFFIC_FAULTS: readonly Fault[] = [
     code: 'service.sleep.noDomain',
     subject: 'awake',
     inject: async (cluster) => {
-      await cluster.service('awake', '--sleep 1h', SERVE);
+      // Outside a stack, the deploy rejects the label.
+      await cluster.service('awake', '--sleep 1h --label com.docker.stack.namespace=idle', SERVE);
       return () => cluster.swarm('service update --label-rm skep.sleep awake');
     },
   },

@@ -12,6 +12,7 @@ import {
   updateRebalanceSettings,
 } from '../control/rebalance.ts';
 import { createService, updateService } from '../control/service.ts';
+import { NodeSet } from '../scheduler/node-set.ts';
 import { populate } from '../testing/populate.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { VolumeCluster, mount, withMounts } from '../testing/volume-cluster.ts';
@@ -165,6 +166,18 @@ describe('a stop-first move', () => {
     cluster.finish();
     expect(cluster.moves).toMatchObject([{ state: 'failed' }, { reason: 'earlierFailure' }]);
     expect(cluster.nodesOf('web')).toHaveLength(3);
+  });
+
+  test('that fails does not refill the slot on the same node', () => {
+    const cluster = start();
+    cluster.settle(3);
+    cluster.step();
+    const { newTaskId = '', toNodeId, serviceId } = cluster.moves[0]!;
+    const nodes = NodeSet.fromStore(cluster.view);
+    cluster.setStatus(newTaskId, { state: 'failed' });
+    const failed = cluster.view.get('task', newTaskId);
+    nodes.syncTask(newTaskId, failed);
+    expect(nodes.get(toNodeId)?.hasFailedOften(serviceId, failed!.status.atMs)).toBe(true);
   });
 
   test('stops nothing while another replica is down', () => {

@@ -111,7 +111,7 @@ test('ranks a node last while the service has recently failed on it', () => {
   store.addNode('n2');
   const nodes = NodeSet.fromStore(store.view);
   for (let i = 0; i < 5; i += 1) {
-    nodes.get('n1')?.recordFailure('s1', 1000 + i);
+    nodes.get('n1')?.recordFailures('s1', 1000 + i, 1);
   }
   const place = (id: string, nowMs: number) =>
     scheduleGroup(nodes, demand({}), [id], nowMs).placed[0]?.nodeId;

@@ -105,11 +105,14 @@ export class NodeInfo {
     }
   }
 
-  recordFailure(serviceId: string, atMs: number): void {
+  recordFailures(serviceId: string, atMs: number, count: number): void {
     const recent = (this.#failures.get(serviceId) ?? []).filter((time) => atMs - time < FAILURE_WINDOW_MS);
     // The services stay in the order of their last failure, so the expired ones come first.
     this.#failures.delete(serviceId);
-    this.#failures.set(serviceId, [...recent, atMs].slice(-FAILURES_MAX));
+    this.#failures.set(
+      serviceId,
+      [...recent, ...Array.from({ length: count }, () => atMs)].slice(-FAILURES_MAX),
+    );
     for (const [id, times] of this.#failures) {
       if (times.some((time) => atMs - time < FAILURE_WINDOW_MS)) {
         break;

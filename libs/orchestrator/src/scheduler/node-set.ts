@@ -11,7 +11,7 @@ import type { ReadTx } from '@skep/store';
 
 import { isActive } from '../tasks/slot.ts';
 import { usageOf, type Demand } from './demand.ts';
-import { NodeInfo, type Usage } from './node-info.ts';
+import { FAILURES_MAX, FAILURE_WINDOW_MS, NodeInfo, type Usage } from './node-info.ts';
 
 /** The resources that a task holds on its node. */
 interface Reservation {
@@ -150,7 +150,10 @@ export class NodeSet {
     this.#set(id, before, after);
     const isReleased = before !== undefined && after === undefined;
     if (isReleased && (task?.status.state === 'failed' || task?.status.state === 'rejected')) {
-      this.#nodes.get(before.nodeId)?.recordFailure(before.serviceId, task.endedAtMs ?? task.status.atMs);
+      const atMs = task.endedAtMs ?? task.status.atMs;
+      // The service ran well elsewhere until a rebalance moved it, so one failure is enough to avoid the node.
+      const isFailedMove = task.replaces !== undefined && atMs - task.createdAtMs < FAILURE_WINDOW_MS;
+      this.#nodes.get(before.nodeId)?.recordFailures(before.serviceId, atMs, isFailedMove ? FAILURES_MAX : 1);
     }
     return isReleased;
   }
