@@ -1,8 +1,16 @@
 import { defined } from '@skep/kernel';
-import { effectiveStopGraceNs, effectiveUpdateConfig, hasExited, type Service, type Task } from '@skep/model';
+import {
+  constraintsOf,
+  effectiveStopGraceNs,
+  effectiveUpdateConfig,
+  hasExited,
+  type Service,
+  type Task,
+} from '@skep/model';
 import type { RebalanceRun, RebalanceState, TaskMove } from '@skep/model/rebalance';
 import type { ReadTx } from '@skep/store';
 
+import { unfitCauseOf } from '../nodes/node-fitness.ts';
 import { handoverDeadlineMs } from '../reconciler/drain-handover.ts';
 import { STOP_WAIT_EXTRA_MS } from '../reconciler/reconcile-slot.ts';
 import { FILTERS } from '../scheduler/filters.ts';
@@ -181,7 +189,7 @@ function failureOf(tx: ReadTx, move: TaskMove, task: Task, nowMs: number): strin
   }
   if (
     !isNodeReachable(node) ||
-    node?.spec.availability === 'drain' ||
+    unfitCauseOf(node, constraintsOf(task.spec.placement)) !== undefined ||
     (isUnassigned(task) && err !== undefined) ||
     task.nodeId !== move.toNodeId
   ) {

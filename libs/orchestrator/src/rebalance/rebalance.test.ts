@@ -113,6 +113,35 @@ describe('a move', () => {
     expect(cluster.tasksBySlot('web').get('2')?.id).toBe(cluster.moves[0]?.newTaskId);
   });
 
+  describe('whose nodes stop matching', () => {
+    const start = (...nodeIds: string[]): Skewed => {
+      const task = {
+        container: { image: 'sample' },
+        placement: { constraints: ['node.labels.tier != typo'] },
+      };
+      const cluster = new Skewed(aSpec('web', { ...replicas(2), task }));
+      cluster.start();
+      cluster.settle();
+      const spec = { role: 'worker', availability: 'active', labels: { tier: 'typo' } } as const;
+      cluster.change((tx) => nodeIds.map((id) => tx.patch('node', id, { spec })));
+      return cluster;
+    };
+    const desiredStates = ({ moves: [move], view }: Skewed) =>
+      [move?.taskId, move?.newTaskId].map((id = '') => view.get('task', id)?.desiredState);
+
+    // Two controllers that each stop one of the tasks would empty the slot.
+    test('is not decided by the reconciler', () => {
+      expect(desiredStates(start('a', 'b', 'c'))).toEqual(['running', 'running']);
+    });
+
+    test('keeps the old task if the target does not match', () => {
+      const cluster = start('b', 'c');
+      cluster.finish();
+      expect(cluster.moves).toMatchObject([{ state: 'failed', reason: 'targetUnavailable' }]);
+      expect(desiredStates(cluster)[0]).toBe('running');
+    });
+  });
+
   test('is undone by a cancellation', () => {
     const cluster = new Skewed(aSpec('web', replicas(6)));
     const before = cluster.view.list('task');

@@ -17,7 +17,7 @@ import {
 import { handoverOf, movingTask, type Handover } from './drain-handover.ts';
 import { keptTasks, nextTasks, wouldStartAlongside, type Pair } from './slot-revisions.ts';
 import { positionOf, replaceEvicted, replaceTerminated } from './successor.ts';
-import { evictionCauseOf, isLastGoodTask, isUpToDate } from './task-fitness.ts';
+import { evictionCauseOf, isExcluded, isLastGoodTask, isUpToDate } from './task-fitness.ts';
 import { wakeAt, type NewTask, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 export interface SlotResult {
@@ -34,7 +34,8 @@ export function reconcileSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan)
     return steadyResult(slot);
   }
   const moving = movingTask(slot, input);
-  if (moving !== undefined && evictionCauseOf(moving, input) === undefined) {
+  // An excluded task can wait for the end of its move. A second decision could stop the other task at the same time.
+  if (moving !== undefined && (evictionCauseOf(moving, input) === undefined || isExcluded(moving, input))) {
     const result = steadyResult(slot);
     return { ...result, facts: { ...result.facts, current: [moving] } };
   }
