@@ -1,5 +1,6 @@
 import {
   blockingPreStart,
+  hasExited,
   isLostTask,
   isRunSkipped,
   isServingTask,
@@ -46,6 +47,8 @@ export class ReleaseChecker {
   #candidates: ServiceSpec[] = [];
   /** Images that a task has run for the monitor period, as far as the leader knows. A crash can be reported late. */
   readonly #monitored = new Set<string>();
+  /** The image that the latest revision replaced by a rollback, if it had not failed yet. A second rollback restores it. */
+  #undone: string | undefined;
   readonly #rollbackVersions = new Set<number>();
   readonly #creationsMs = new Map<string, readonly number[]>();
   readonly #migrationTags = { created: 0, succeeded: 0 };
@@ -123,6 +126,9 @@ export class ReleaseChecker {
       if (isRollback(service)) {
         this.#onRollback(service);
       }
+      const replaced = before && imageOf(before.spec);
+      const hasFailed = tasks.some((task) => task.spec.container.image === replaced && hasExited(task));
+      this.#undone = isRollback(service) && !hasFailed ? replaced : undefined;
     }
     if (
       this.#rollbackVersions.has(specVersion) &&
@@ -166,7 +172,7 @@ export class ReleaseChecker {
     const image = imageOf(spec);
     return (
       this.#nodeIds.some((id) => allowsNode(spec, id)) &&
-      (!isCrashing(image) || this.#monitored.has(image)) &&
+      (!isCrashing(image) || this.#monitored.has(image) || image === this.#undone) &&
       [...this.#containers.keys()].some(
         (each) => each.image === image && (each.health ?? 'healthy') === 'healthy',
       )
