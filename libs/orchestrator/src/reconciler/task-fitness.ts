@@ -10,7 +10,7 @@ import {
 import { matchesPlacement, unfitCauseOf, type UnfitCause } from '../nodes/node-fitness.ts';
 import { fallbackOf, hasSamePlacement } from '../tasks/good-revision.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
-import { isActive, isAvailable, isRunning } from '../tasks/slot.ts';
+import { isActive, isAlive, isAvailable, isRunning } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import type { ReconcileInput } from './task-plan.ts';
 
@@ -21,12 +21,14 @@ export type Eviction = UnfitCause | TaskReason;
 const isConstraint = (cause: Eviction | undefined): boolean =>
   typeof cause === 'object' ? cause.code === 'sched.constraint' : cause === 'constraint';
 
-/** A task that is reported as starting may be healthy already. */
-const hasStarted = (task: Task): boolean => isRunning(task) || task.status.state === 'starting';
+/** Reports arrive late, so a task that its node was told to start may be healthy already. */
+const mayHaveStarted = (task: Task): boolean =>
+  isAlive(task) &&
+  compareTaskStates(task.status.state, task.desiredState === 'running' ? 'assigned' : 'starting') >= 0;
 
 /** Whether a task runs on a node that no longer matches its constraints, and has no other reason to leave. */
 export const isExcluded = (task: Task, input: ReconcileInput): boolean =>
-  isActive(task) && hasStarted(task) && isConstraint(leaveCauseOf(task, input));
+  isActive(task) && mayHaveStarted(task) && isConstraint(leaveCauseOf(task, input));
 
 /**
  * Returns why a task must leave its node. New placement rules do not evict: the rollout replaces such tasks. An excluded
@@ -34,7 +36,7 @@ export const isExcluded = (task: Task, input: ReconcileInput): boolean =>
  */
 export function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | undefined {
   const cause = leaveCauseOf(task, input);
-  return isConstraint(cause) && hasStarted(task) && isIrreplaceable(task, input) ? undefined : cause;
+  return isConstraint(cause) && mayHaveStarted(task) && isIrreplaceable(task, input) ? undefined : cause;
 }
 
 /** A job would repeat its work on another node. A global service has no replacements, so any task on a matching node counts. */

@@ -170,20 +170,22 @@ test.each<[string, Partial<ServiceSpec>]>([
   ]);
 });
 
-test.each<[string, Partial<ServiceSpec>]>([
-  ['a replica', {}],
-  ['a global task', { mode: { type: 'global' } }],
-  ['a job', { mode: { type: 'global-job' } }],
-])('%s that is still starting stays too, because it may be healthy already', (_, changes) => {
+test.each<[string, 'assigned' | 'preparing' | 'starting', Partial<ServiceSpec>]>([
+  ['a replica', 'assigned', {}],
+  ['a replica', 'preparing', {}],
+  ['a replica', 'starting', {}],
+  ['a global task', 'preparing', { mode: { type: 'global' } }],
+  ['a job', 'preparing', { mode: { type: 'global-job' } }],
+])('%s that is reported as %s stays too, because it may be healthy already', (_, reported, changes) => {
   const cluster = setUp(2);
   cluster.patchNode('n1', { labels: { tier: 'web' } });
   const id = deploy(cluster, aSpec('web', 1, { task: TASK, ...changes }));
-  cluster.until(() => cluster.tasks(id)[0]?.status.state === 'ready');
+  cluster.until(() => cluster.tasks(id)[0]?.status.state === 'assigned');
   const taskId = cluster.tasks(id)[0]!.id;
-  const report = (state: 'starting' | 'running') =>
+  const report = (state: typeof reported | 'running') =>
     cluster.run((tx) => tx.setTaskStatus(taskId, { state, message: state, atMs: tx.nowMs }));
   cluster.silent.add('n1');
-  report('starting');
+  report(reported);
   cluster.patchNode('n1', { labels: { tier: 'wbe' } });
   cluster.pass(10_000);
   report('running');
