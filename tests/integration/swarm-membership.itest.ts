@@ -212,13 +212,22 @@ describe('hosts that are also in a Docker Swarm', () => {
     await once(child, 'exit');
   }
 
-  test('choose free ports and keep them, and cannot join a cluster with the VXLAN port of Docker', async () => {
+  test('choose free ports and keep them, and cannot join or restore a cluster with the VXLAN port of Docker', async () => {
     const docker = await holdDockerPorts('h2');
     try {
       const standard = await on('h1', 'swarm', 'init', '--advertise-addr', 'eth0');
       await expect(runPrintedJoin('h2', standard)).rejects.toThrow('port 4789/udp is used by Docker Swarm');
       expect(await on('h1', 'node', 'ls', '--format', '{{.Hostname}}')).toBe('h1');
+      const backup = [
+        join(fixture.folder, 'backup'),
+        '--passphrase-file',
+        join(fixture.folder, 'passphrase'),
+      ];
+      writeFileSync(join(fixture.folder, 'passphrase'), 'a long passphrase');
+      await fixture.swarmOk('h1', 'backup', ...backup);
       await on('h1', 'swarm', 'leave', '--force');
+      const { stderr } = await fixture.swarm('h2', 'restore', ...backup, '--advertise-addr', '10.88.0.2');
+      expect(stderr).toMatch(/cannot restore: .* port 4789\/udp is used by Docker Swarm/);
 
       const output = await on('h2', 'swarm', 'init', '--advertise-addr', 'eth0');
       expect(output).toContain(' 10.88.0.2:12377');

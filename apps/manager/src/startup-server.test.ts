@@ -26,7 +26,7 @@ test('stops listening before it confirms an unlock, so that swarmd waits for the
 
   const response = await sendRequest({ socketPath, path: '/unlock' }, { method: 'POST', body: '{}' });
 
-  expect(response.resume().statusCode).toBe(204);
+  expect(response.resume().statusCode).toBe(200);
   expect(await unlocked).toEqual(Uint8Array.of(1));
   expect(wasListening).toEqual([false]);
 });

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { PROBLEM_MEDIA_TYPE, toProblem } from '@skep/contract';
-import { isLocked, openBackup, unlockDirectory } from '@skep/controlplane';
+import { isLocked, openBackup, readSavedCluster, unlockDirectory } from '@skep/controlplane';
 import { SwarmError, isSwarmError, tryParseJson, stringAt } from '@skep/kernel';
 import { BackupDestinationSpec } from '@skep/model';
 
@@ -53,22 +53,26 @@ export class StartupServer {
     logger.warn('manager is locked; waiting for the unlock key');
     const key = await this.#wait('/unlock', LOCKED, async (request) => {
       const body = tryParseJson((await readBody(request, KEY_BYTES_MAX)).toString());
-      return unlockDirectory(raftDir, stringAt(body, 'key') ?? '');
+      return { value: unlockDirectory(raftDir, stringAt(body, 'key') ?? ''), reply: {} };
     });
     rmSync(this.#marker, { force: true });
     logger.info('manager unlocked');
     return key;
   }
 
-  /** Waits for the backup to restore. The request has the file as its body and the passphrase in a header. */
+  /**
+   * Waits for the backup to restore. The request has the file as its body and the passphrase in a header. The response
+   * names the cluster's VXLAN port, which swarmd checks.
+   */
   waitForBackup(): Promise<OpenedBackup> {
     return this.#wait('/restore', RESTORING, async (request) => {
       const passphrase = request.headers['x-skep-passphrase'];
       const file = await readBody(request, BACKUP_BYTES_MAX);
       const source = parseDestination(request.headers['x-skep-destination']?.toString());
+      const backup = await openBackup(file, Buffer.from(String(passphrase ?? ''), 'base64').toString());
       return {
-        ...(await openBackup(file, Buffer.from(String(passphrase ?? ''), 'base64').toString())),
-        source,
+        value: { ...backup, source },
+        reply: { dataPathPort: readSavedCluster(backup.data).dataPathPort },
       };
     });
   }
@@ -79,7 +83,11 @@ export class StartupServer {
   }
 
   /** Serves one path until a request to it succeeds. */
-  #wait<T>(path: string, message: string, handle: (request: IncomingMessage) => Promise<T>): Promise<T> {
+  #wait<T>(
+    path: string,
+    message: string,
+    handle: (request: IncomingMessage) => Promise<{ value: T; reply: object }>,
+  ): Promise<T> {
     const { socketPath } = this.#options;
     return new Promise((resolve, reject) => {
       const server = createServer({ maxHeaderSize: HEADER_BYTES_MAX }, (request, response) => {
@@ -88,12 +96,12 @@ export class StartupServer {
           return;
         }
         handle(request).then(
-          (value) => {
+          ({ value, reply }) => {
             // Before the response: swarmd takes the next successful connection as a sign that the API is ready.
             server.close(() => {
               resolve(value);
             });
-            response.writeHead(204, { connection: 'close' }).end(() => {
+            response.writeHead(200, { connection: 'close' }).end(JSON.stringify(reply), () => {
               server.closeAllConnections();
             });
           },

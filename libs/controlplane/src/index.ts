@@ -49,3 +49,4 @@ export { consoleProxyKeyOf, historyKeyOf } from './cluster/ca/derived-keys.ts';
 export type { RouteTraffic } from './cluster/dispatcher/nodes/route-traffic.ts';
 export { lastChangeMs, observeQuorumLoss } from './cluster/membership/quorum-loss.ts';
 export { withAdmission, withHistory } from './consensus/state/state-access.ts';
+export { readSavedCluster } from './manager/startup/saved-cluster.ts';

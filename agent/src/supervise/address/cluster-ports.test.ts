@@ -79,7 +79,7 @@ describe('explicit ports', () => {
     );
     expect(() => chooseDataPathPort(4789, docker)).toThrow('port 4789/udp is used by Docker Swarm');
     expect(() => chooseDataPathPort(5000, docker)).toThrow('port 5000/udp is in use');
-    expect(() => assertDataPathPortIsFree(4789, docker)).toThrow('cannot join');
+    expect(() => assertDataPathPortIsFree(4789, docker, 'join')).toThrow('cannot join');
   });
 });
 

@@ -135,13 +135,22 @@ export function chooseDataPathPort(requested: number | undefined, host: PortHost
   return requested;
 }
 
-/** Checks the VXLAN port of a cluster before a join. @throws SwarmError `failed_precondition` if it is in use. */
-export function assertDataPathPortIsFree(port: number | undefined, host: PortHost): void {
+const PORT_REMEDIES = {
+  join: 'create the cluster with another one: swarm init --data-path-port PORT',
+  restore: 'restore the backup on another host',
+} as const;
+
+/** Checks the VXLAN port of an existing cluster. @throws SwarmError `failed_precondition` if it is in use. */
+export function assertDataPathPortIsFree(
+  port: number | undefined,
+  host: PortHost,
+  action: keyof typeof PORT_REMEDIES,
+): void {
   const conflict = port === undefined ? undefined : dataPathConflict(port, host);
   if (conflict !== undefined) {
     throw portError(
-      `cannot join: the cluster sends overlay traffic (VXLAN) to one port on all nodes, and ${conflict}; ` +
-        'free the port, or create the cluster with another one: swarm init --data-path-port PORT',
+      `cannot ${action}: the cluster sends overlay traffic (VXLAN) to one port on all nodes, and ${conflict}; ` +
+        `free the port, or ${PORT_REMEDIES[action]}`,
     );
   }
 }

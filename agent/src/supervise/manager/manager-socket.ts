@@ -6,14 +6,14 @@ import { sendRequest } from '@skep/io/http';
 import { errorMessage, SwarmError, tryParseJson } from '@skep/kernel';
 
 /**
- * Sends the unlock key or a backup to a manager that is waiting for it on its socket.
+ * Sends the unlock key or a backup to a manager that is waiting for it on its socket. Returns the response's body.
  * @throws SwarmError from the manager's response, or `unavailable` if it does not respond.
  */
 export async function postToManager(
   socketPath: string,
   path: '/unlock' | '/restore',
   content: { readonly body: string | Readable; readonly headers?: Readonly<Record<string, string>> },
-): Promise<void> {
+): Promise<unknown> {
   const unavailable = (cause: unknown): never => {
     throw new SwarmError(
       'unavailable',
@@ -30,4 +30,5 @@ export async function postToManager(
   if (status >= 300) {
     throw fromProblem(status, tryParseJson(body));
   }
+  return tryParseJson(body);
 }

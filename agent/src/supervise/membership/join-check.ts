@@ -53,7 +53,7 @@ export async function planJoin(request: SwarmJoinOptions, parts: MembershipOptio
     );
   const explicit = (request.advertiseAddr ?? parts.defaultAdvertiseAddr ?? '') === '' ? undefined : choose();
   const { dataPathPort, cluster } = await fetchInfo();
-  assertDataPathPortIsFree(dataPathPort, host);
+  assertDataPathPortIsFree(dataPathPort, host, 'join');
   const planOf = (addresses: NodePorts, warnings: readonly string[] = []): JoinPlan => ({
     addresses: { ...addresses, dataPathPort: dataPathPort ?? DEFAULT_DATA_PATH_PORT },
     warnings,

@@ -8,6 +8,7 @@ import type { RootCa } from '../../cluster/ca/authority.ts';
 export interface SavedCluster {
   readonly logIndex: number;
   readonly identity: { readonly clusterId: string; readonly root: RootCa; readonly caPem: string };
+  readonly dataPathPort: number;
   /** Present if autolock is enabled. */
   readonly unlockKey: string | undefined;
 }
@@ -26,6 +27,7 @@ export function readSavedCluster(data: Uint8Array): SavedCluster {
   return {
     logIndex: store.logIndex,
     identity: { clusterId: cluster.id, root: cluster.ca, caPem: trustedRootsOf(cluster) },
+    dataPathPort: cluster.dataPathPort,
     unlockKey: cluster.unlockKey,
   };
 }
