@@ -61,13 +61,14 @@ function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: R
   const failures = newTasks.filter((task) => isFailure(task, rollout));
   const failedTask = failures.find((task) => !isForgiven(task, facts, rollout));
   // A new task that failed without a replacement has exhausted the restart policy. Another one would fail too.
+  const isExhausted = failedTask !== undefined && newTasks.slice(0, 1).some(hasExited);
   if (
     !hasCurrent &&
     needsReplacement &&
-    failedTask === undefined &&
+    !isExhausted &&
     !newTasks.some((task) => hasSucceeded(service, task))
   ) {
-    return { facts, phase: 'dirty' };
+    return { facts, phase: 'dirty', failedTask };
   }
   const doneTimes = (
     failedTask === undefined
