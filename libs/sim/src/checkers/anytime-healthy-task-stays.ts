@@ -174,11 +174,12 @@ function isHandedOver(tx: ReadTx, old: Task): boolean {
   const service = tx.get('service', old.serviceId);
   const isPrepared = (task: Task): boolean =>
     task.desiredState === 'ready' && compareTaskStates(task.status.state, 'ready') >= 0;
-  return (
-    service !== undefined &&
-    mustStopFirst(service) &&
-    tx.tasksBySlot(old.serviceId, old.slot).some((task) => isSuccessorOf(old, task) && isPrepared(task))
-  );
+  // A rebalance follows the update order, also after a rollback.
+  const stopsFirst = ({ replaces }: Task): boolean =>
+    service !== undefined && mustStopFirst(replaces === old.id ? { spec: service.spec } : service);
+  return tx
+    .tasksBySlot(old.serviceId, old.slot)
+    .some((task) => isSuccessorOf(old, task) && stopsFirst(task) && isPrepared(task));
 }
 
 /** Whether a task serves, or has completed its job. The leader cannot know of an exit that has not been reported yet. */

@@ -32,7 +32,7 @@ export const isInSameSet = (service: Service | undefined, a: Task, b: Task): boo
   service === undefined || taskRoleOf(service, a) === taskRoleOf(service, b);
 
 /** Whether the policy, a volume or a label forbids that an old task and its replacement overlap. */
-export function mustStopFirst({ spec, updateStatus }: Service): boolean {
+export function mustStopFirst({ spec, updateStatus }: Pick<Service, 'spec' | 'updateStatus'>): boolean {
   const policy = updateStatus?.state.startsWith('rollback') === true ? spec.rollback : spec.update;
   return (
     policy?.order !== 'start-first' ||
