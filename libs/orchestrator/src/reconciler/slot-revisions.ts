@@ -36,8 +36,9 @@ export interface Pair<T> {
 export function keptTasks(active: readonly Task[], input: ReconcileInput): Pair<Task> {
   const { service } = input;
   const rank = (task: Task): number =>
-    4 * Number(isRunning(task)) +
-    2 * Number(isLastGoodTask(service, task)) +
+    8 * Number(isRunning(task)) +
+    4 * Number(isLastGoodTask(service, task)) +
+    2 * Number(task.status.state === 'starting') +
     Number(task.nodeId !== undefined);
   const ranked = active.toSorted((a, b) => rank(b) - rank(a) || byNewest(b, a));
   const outdated = ranked.find((task) => !isUpToDate(task, input) && !isSuperseded(task, service));

@@ -192,3 +192,20 @@ test.each<[string, 'assigned' | 'preparing' | 'starting', Partial<ServiceSpec>]>
   cluster.pass(10_000);
   expect(cluster.running(id).map((task) => task.id)).toEqual([taskId]);
 });
+
+test('if the label returns while both tasks are starting, the one that is further stays', () => {
+  const cluster = setUp(2);
+  cluster.patchNode('n1', { labels: { tier: 'web' } });
+  const id = deploy(cluster, aSpec('web', 1, { task: TASK, update: { order: 'start-first' } }));
+  cluster.until(() => cluster.tasks(id)[0]?.status.state === 'assigned');
+  ['n1', 'n2'].forEach((node) => cluster.silent.add(node));
+  cluster.patchNode('n1', { labels: { tier: 'wbe' } });
+  cluster.patchNode('n2', { labels: { tier: 'web' } });
+  cluster.pass(2000);
+  const replacement = cluster.tasks(id).find(({ nodeId }) => nodeId === 'n2')!;
+  cluster.run((tx) => tx.setTaskStatus(replacement.id, { state: 'starting', message: '', atMs: tx.nowMs }));
+  cluster.patchNode('n1', { labels: { tier: 'web' } });
+  cluster.pass(2000);
+  const kept = cluster.tasks(id).filter(({ desiredState }) => desiredState === 'running');
+  expect(kept.map((task) => task.id)).toEqual([replacement.id]);
+});
