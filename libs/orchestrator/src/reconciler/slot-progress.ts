@@ -57,17 +57,11 @@ export function progressOf(facts: SlotFacts, rollout: RolloutView): SlotProgress
 function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: RolloutView): SlotProgress {
   const { service } = rollout;
   const hasCurrent = facts.current.length > 0 || facts.hasSuccessor;
-  const needsReplacement = facts.outdated.length > 0 || isFinishedOutdated(facts, service);
   const failures = newTasks.filter((task) => isFailure(task, rollout));
   const failedTask = failures.find((task) => !isForgiven(task, facts, rollout));
   // A new task that failed without a replacement has exhausted the restart policy. Another one would fail too.
   const isExhausted = failedTask !== undefined && newTasks.slice(0, 1).some(hasExited);
-  if (
-    !hasCurrent &&
-    needsReplacement &&
-    !isExhausted &&
-    !newTasks.some((task) => hasSucceeded(service, task))
-  ) {
+  if (!hasCurrent && !isExhausted && needsReplacement(facts, newTasks, service)) {
     return { facts, phase: 'dirty', failedTask };
   }
   const doneTimes = (
@@ -93,6 +87,10 @@ function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: R
     stopOldAtMs,
   };
 }
+
+const needsReplacement = (facts: SlotFacts, newTasks: readonly Task[], service: Service): boolean =>
+  (facts.outdated.length > 0 || isFinishedOutdated(facts, service)) &&
+  !newTasks.some((task) => hasSucceeded(service, task));
 
 const isUnready = ({ current }: SlotFacts, newTasks: readonly Task[]): boolean =>
   current.some((task) => isFailingReadiness(task) && newTasks.includes(task));

@@ -21,7 +21,7 @@ export type Eviction = UnfitCause | TaskReason;
 const isConstraint = (cause: Eviction | undefined): boolean =>
   typeof cause === 'object' ? cause.code === 'sched.constraint' : cause === 'constraint';
 
-/** Reports arrive late, so a task that its node was told to start may be healthy already. */
+/** Reports arrive late, so an assigned task with the desired state `running` may be healthy already. */
 const mayHaveStarted = (task: Task): boolean =>
   isAlive(task) &&
   compareTaskStates(task.status.state, task.desiredState === 'running' ? 'assigned' : 'starting') >= 0;

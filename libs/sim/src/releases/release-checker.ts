@@ -122,13 +122,7 @@ export class ReleaseChecker {
     this.#candidates.push(spec);
     this.#step([specVersion, service.resumedAtMs, updateStatus?.resumedAtMs], updatedAtMs);
     if (specVersion !== before?.specVersion) {
-      this.#isColdStart = service.stopped !== undefined || !tasks.some(isServingTask);
-      if (isRollback(service)) {
-        this.#onRollback(service);
-      }
-      const replaced = before && imageOf(before.spec);
-      const hasFailed = tasks.some((task) => task.spec.container.image === replaced && hasExited(task));
-      this.#undone = isRollback(service) && !hasFailed ? replaced : undefined;
+      this.#onRevision(service, before, tasks);
     }
     if (
       this.#rollbackVersions.has(specVersion) &&
@@ -139,6 +133,16 @@ export class ReleaseChecker {
     if (before !== undefined && isUpdating(before) && updateStatus?.state !== before.updateStatus?.state) {
       this.#onOutcome(service, tasks);
     }
+  }
+
+  #onRevision(service: Service, before: Service | undefined, tasks: readonly Task[]): void {
+    this.#isColdStart = service.stopped !== undefined || !tasks.some(isServingTask);
+    if (isRollback(service)) {
+      this.#onRollback(service);
+    }
+    const replaced = before && imageOf(before.spec);
+    const hasFailed = tasks.some((task) => task.spec.container.image === replaced && hasExited(task));
+    this.#undone = isRollback(service) && !hasFailed ? replaced : undefined;
   }
 
   #onOutcome({ spec, updateStatus, updatedAtMs }: Service, tasks: readonly Task[]): void {
