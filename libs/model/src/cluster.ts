@@ -57,66 +57,39 @@ export const Cluster = z.strictObject({
   addressPools: z.array(z.string()),
   subnetPrefixLength: z.int().min(8).max(30),
   dataPathPort: z.int().min(1).max(65_535),
-  /**
-   * The host permissions of the deployer role. If absent, as in clusters that predate them, deployers keep what they
-   * could do then. It is outside the spec, because 0.1.0 rejects a spec with unknown fields.
-   */
-  deployerRights: z.array(HostPermission).max(16).optional(),
+  /** The host permissions of the deployer role. */
+  deployerRights: z.array(HostPermission).max(16),
   /** The roles that projects can bind besides the built-in ones. */
   customRoles: z.array(CustomRole).optional(),
-  /**
-   * Whether a task may start on another node, without its data, while the node of its volume is unavailable. False in new
-   * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means true.
-   */
-  volumeFailover: z.boolean().optional(),
+  /** Whether a task may start on another node, without its data, while the node of its volume is unavailable. */
+  volumeFailover: z.boolean(),
   /** See `failoverSettingsOf`. */
   failover: FailoverOverrides.optional(),
-  /**
-   * Whether a git server or image registry on a host's loopback needs `host.network`. True in new clusters. Absent in
-   * clusters created by 0.1.0 and 0.2.0, where it means false.
-   */
-  restrictLoopback: z.boolean().optional(),
-  /**
-   * Whether the published ports of services are also open on the nodes' IPv6 addresses. True in new clusters. Absent in
-   * clusters created by 0.1.0 and 0.2.0, where it means false.
-   */
-  publishIpv6: z.boolean().optional(),
+  /** Whether a git server or image registry on a host's loopback needs `host.network`. */
+  restrictLoopback: z.boolean(),
+  /** Whether the published ports of services are also open on the nodes' IPv6 addresses. */
+  publishIpv6: z.boolean(),
   /** Host ports that no service or container may publish, in addition to Skep's own: `22`, `9100-9110/tcp`. */
   reservedPorts: z
     .array(z.string().refine((text) => parsePortRange(text) !== undefined, PORT_RANGE_FORMAT))
     .max(256)
     .optional(),
-  /**
-   * How long a service waits for a port after a host process has released it, so that the process can restart. Absent in
-   * clusters created by 0.1.0 to 0.3.0, where it means 0.
-   */
-  portTakeoverDelayMs: z.int().min(0).max(PORT_TAKEOVER_DELAY_MAX_MS, 'must be at most 1 hour').optional(),
-  /**
-   * Whether nodes accept VXLAN packets only from other nodes, and a host that fails its checks cannot join. True in new
-   * clusters. Absent in clusters created by 0.1.0 to 0.3.0, where it means false.
-   */
-  strictNodeAddresses: z.boolean().optional(),
-  /**
-   * Whether the API masks environment values, command lines and config contents for viewers and operators. True in new
-   * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means false.
-   */
-  maskSensitiveValues: z.boolean().optional(),
+  /** How long a service waits for a port after a host process has released it, so that the process can restart. */
+  portTakeoverDelayMs: z.int().min(0).max(PORT_TAKEOVER_DELAY_MAX_MS, 'must be at most 1 hour'),
+  /** Whether nodes accept VXLAN packets only from other nodes, and a host that fails its checks cannot join. */
+  strictNodeAddresses: z.boolean(),
+  /** Whether the API masks environment values, command lines and config contents for viewers and operators. */
+  maskSensitiveValues: z.boolean(),
   /** The local users who must have a second factor. Absent means `off`. */
   requireSecondFactor: SecondFactorPolicy.optional(),
-  /**
-   * The log driver of containers that name none: Docker's `TaskDefaults.LogDriver`. Absent in clusters created by 0.1.0
-   * and 0.2.0, where it means `json-file` without a size limit.
-   */
-  logDriver: LogDriver.optional(),
-  /**
-   * Whether a new task with a domain or a published TCP port is ready only once that port accepts connections. This and the next
-   * two release defaults are true in new clusters. They are absent in clusters created before 0.4.0, where that means false.
-   */
-  portReadiness: z.boolean().optional(),
+  /** The log driver of containers that name none: Docker's `TaskDefaults.LogDriver`. */
+  logDriver: LogDriver,
+  /** Whether a new task with a domain or a published TCP port is ready only once that port accepts connections. */
+  portReadiness: z.boolean(),
   /** Whether the default update order is `start-first` for a service with a domain and no exclusive resource. */
-  startFirst: z.boolean().optional(),
+  startFirst: z.boolean(),
   /** Whether all tasks of a revision run the same image digest. */
-  pinDigests: z.boolean().optional(),
+  pinDigests: z.boolean(),
   /** Whether new overlay networks without the option `encrypted` are encrypted. Existing networks never change. */
   encryptNetworks: z.boolean().optional(),
   /** The age at which a node replaces its WireGuard key. Absent until it is changed; see `DEFAULT_NETWORK_KEY_INTERVAL_MS`. */
@@ -129,19 +102,15 @@ export const Cluster = z.strictObject({
   networkKeyGeneration: z.int().nonnegative().optional(),
   /** Absent until it is changed; see `logSettingsOf`. */
   logRetention: LogRetention.optional(),
-  /**
-   * How long the history database keeps events, and the revisions of removed services and stacks. 0 keeps them forever,
-   * as does its absence in clusters created before 0.4.0.
-   */
+  /** How long the history database keeps events, and the revisions of removed services and stacks. 0 keeps them forever. */
   historyRetentionMs: z
     .int()
     .max(36_500 * 86_400_000, 'must be at most 36500 days')
-    .refine((ms) => ms === 0 || ms >= 86_400_000, 'must be at least 1 day, or 0 to keep the history forever')
-    .optional(),
+    .refine((ms) => ms === 0 || ms >= 86_400_000, 'must be at least 1 day, or 0 to keep the history forever'),
   /** Absent until a user changes a default. */
   alertThresholds: AlertThresholds.optional(),
-  /** See `systemReservedOn`. Set in new clusters. Absent in clusters created before 0.4.0, which reserve nothing. */
-  systemReserved: z.strictObject({ nanoCpus: ReservedAmount, memoryBytes: ReservedAmount }).optional(),
+  /** See `systemReservedOn`. */
+  systemReserved: z.strictObject({ nanoCpus: ReservedAmount, memoryBytes: ReservedAmount }),
   /** Docker's `CAConfig.ForceRotate` counter. Docker clients change it to request a new root. */
   caForceRotate: z.int().min(0).optional(),
   /** Set from a restore of the cluster until its volumes are back. Volume failover and scheduled backups are suspended. */

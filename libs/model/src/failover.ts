@@ -10,10 +10,7 @@ export const FailoverSettings = z.strictObject({
   adoptionWindowMs: Delay,
   /** How long replacements wait when most nodes are silent. With 0, they never wait. */
   holdTimeoutMs: Delay,
-  /**
-   * Whether the single writer of a network or plugin volume is replaced while it may still run. False in new clusters,
-   * and true in those created before 0.4.0.
-   */
+  /** Whether the single writer of a network or plugin volume is replaced while it may still run. */
   networkVolumes: z.boolean(),
 });
 export type FailoverSettings = z.infer<typeof FailoverSettings>;
@@ -29,7 +26,7 @@ export function failoverSettingsOf(
     disconnectTimeoutMs = 600_000,
     adoptionWindowMs = 600_000,
     holdTimeoutMs = 300_000,
-    networkVolumes = true,
+    networkVolumes = false,
   } = cluster?.failover ?? {};
   return { disconnectTimeoutMs, adoptionWindowMs, holdTimeoutMs, networkVolumes };
 }

@@ -90,6 +90,15 @@ export { RATE_PERIODS } from './route-basics.ts';
 export { nonHttpProtocolOf } from './non-http-ports.ts';
 export { authServicesOf, domainClaimsOf, type DomainClaim, type RouteOwner } from './route-table.ts';
 export { Cluster, ClusterSpec } from './cluster.ts';
+export { DEFAULT_CLUSTER_SETTINGS } from './cluster-defaults.ts';
+export {
+  MANAGER_LEVEL,
+  MANAGER_LEVEL_MIN,
+  PREVIOUS_RELEASE,
+  SESSION_LEVEL,
+  SESSION_LEVEL_MIN,
+  sessionLevelOf,
+} from './levels.ts';
 export { Config, ConfigSpec, CONFIG_BYTES_MAX } from './config.ts';
 export {
   attributeOf,
@@ -441,10 +450,7 @@ export {
   volumeDriverProblem,
 } from './volume-storage.ts';
 export {
-  MANAGER_LEVEL,
-  SESSION_LEVEL,
   levelOf,
-  sessionLevelOf,
   sessionSupports,
   supports,
   type ManagerFeature,

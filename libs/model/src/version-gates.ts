@@ -1,4 +1,5 @@
-import { SESSION_LEVEL_LABEL, type Node } from './node.ts';
+import { sessionLevelOf } from './levels.ts';
+import type { Node } from './node.ts';
 
 /**
  * Features that older nodes lack, with the level that introduced each. Version 0.1.0 is level 0.
@@ -239,19 +240,9 @@ export type ManagerFeature = {
 }[Feature];
 export type SessionFeature = Exclude<Feature, ManagerFeature>;
 
-const GATES = Object.values(VERSION_GATES);
-
-/** The levels that this version reports. */
-export const SESSION_LEVEL = Math.max(...GATES.map((gate) => ('session' in gate ? gate.session : 0)));
-export const MANAGER_LEVEL = Math.max(...GATES.map((gate) => ('manager' in gate ? gate.manager : 0)));
-
 export function levelOf(feature: Feature): number {
   const gate = VERSION_GATES[feature];
   return 'session' in gate ? gate.session : gate.manager;
-}
-
-export function sessionLevelOf(description: Node['description']): number {
-  return Number.parseInt(description?.engine.labels?.[SESSION_LEVEL_LABEL] ?? '0', 10) || 0;
 }
 
 /** Whether the other end of a session, which reported `level`, has a feature. */

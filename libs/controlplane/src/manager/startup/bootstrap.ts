@@ -2,17 +2,14 @@ import { randomBytes } from 'node:crypto';
 
 import { SwarmError, defined, hostOf, present, type Clock } from '@skep/kernel';
 import {
+  DEFAULT_CLUSTER_SETTINGS,
   DEFAULT_DATA_PATH_PORT,
-  DEFAULT_HISTORY_RETENTION_MS,
-  DEFAULT_LOG_DRIVER,
-  DEFAULT_PORT_TAKEOVER_DELAY_MS,
   DEFAULT_NODE_CERT_EXPIRY_NS,
   DEFAULT_SUBNET_PREFIX_LENGTH,
   defaultClusterSpec,
   type BackupDestinationSpec,
 } from '@skep/model';
 import { defaultAddressPools } from '@skep/model/address-pools';
-import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 import { repeatCaRotationPhase } from '@skep/orchestrator/control/ca-rotation';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import { adoptRestoreSource } from '@skep/orchestrator/control/restore-source';
@@ -164,21 +161,8 @@ function createFirstObjects(
       addressPools: settings.addressPools ?? defaultAddressPools(settings.subnetPrefixLength),
       subnetPrefixLength: settings.subnetPrefixLength ?? DEFAULT_SUBNET_PREFIX_LENGTH,
       dataPathPort: settings.dataPathPort ?? DEFAULT_DATA_PATH_PORT,
-      deployerRights: [],
-      volumeFailover: false,
-      failover: { networkVolumes: false },
-      restrictLoopback: true,
-      strictNodeAddresses: true,
+      ...DEFAULT_CLUSTER_SETTINGS,
       ...(settings.encryptNetworks === true ? { encryptNetworks: true } : {}),
-      publishIpv6: true,
-      portReadiness: true,
-      startFirst: true,
-      pinDigests: true,
-      portTakeoverDelayMs: DEFAULT_PORT_TAKEOVER_DELAY_MS,
-      maskSensitiveValues: true,
-      logDriver: DEFAULT_LOG_DRIVER,
-      historyRetentionMs: DEFAULT_HISTORY_RETENTION_MS,
-      systemReserved: DEFAULT_SYSTEM_RESERVED,
     },
     {
       newId: options.newId,
