@@ -161,3 +161,4 @@ export {
 export { WireFloatingIp } from './floating-ip.ts';
 export { PEER_HEADER, SOCKET_AUDIT_BATCH_MAX, SOCKET_AUDIT_TEXT_MAX, SocketRequest } from './socket-audit.ts';
 export type { LeaseRequest, LeaseResponse } from './leases.ts';
+export { forPreviousAgent, forPreviousLeader, isPreviousRelease } from './previous-release.ts';
