@@ -2,6 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { MANAGER_LEVEL } from '@skep/model';
 
 import { until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
@@ -69,7 +70,10 @@ class Log {
     this.#index += 1;
     this.#isEmpty = false;
     const id = `e${String(this.#index)}`;
-    this.store.apply(encodeEntry({ v: 1, id, atMs: this.#index, actions: [], history }), this.#index);
+    this.store.apply(
+      encodeEntry({ level: MANAGER_LEVEL, id, atMs: this.#index, actions: [], history }),
+      this.#index,
+    );
   }
 
   async project(database: Database): Promise<void> {

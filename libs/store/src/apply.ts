@@ -1,16 +1,13 @@
 import { SwarmError, assertNever, isSwarmError } from '@skep/kernel';
-import type { HistoryEntry, Node, Service, Task } from '@skep/model';
+import { MANAGER_LEVEL, type HistoryEntry, type Service, type Task } from '@skep/model';
 
-import { endsChain, linkRecord } from './audit-links.ts';
-import {
-  type Entry,
-  type MergeAction,
-  type RetimeAction,
-  type SetAction,
-  type StoreAction,
-  type UnknownAction,
-} from './entry.ts';
+import { linkRecord } from './audit-links.ts';
+import type { Entry, MergeAction, MigrateAction, RetimeAction, SetAction, StoreAction } from './entry.ts';
 import { deepFreeze } from './freeze.ts';
+import { applyMigration } from './migrations/apply-migration.ts';
+import { endsChain } from './migrations/level-9/audit-chain.ts';
+import type { StateDraft } from './migrations/state-draft.ts';
+import { currentFormOf, storedFormOf } from './migrations/stored-form.ts';
 import { KIND_TITLES, type Kind, type ObjectOf } from './objects.ts';
 import { Overlay, assertWhen, outOfSequence, withFields } from './overlay.ts';
 import { assertReferences } from './references.ts';
@@ -44,8 +41,6 @@ export interface AppliedEntry {
 /**
  * Applies an entry deterministically: the same bytes at the same index have the same effect on every manager. If any
  * precondition fails, the entire entry is rejected.
- * @throws SwarmError `unimplemented` for a non-ignorable action of a newer version. This manager must then stop, or its
- * state would diverge.
  */
 export function applyEntry(state: StoreState, entry: Entry, logIndex: number): AppliedEntry {
   const header = {
@@ -58,27 +53,29 @@ export function applyEntry(state: StoreState, entry: Entry, logIndex: number): A
     state.logIndex = logIndex;
     return duplicate.isOk ? { ...header, events: [], history: [] } : rejected(header, alreadyRejected());
   }
-  const overlay = new Overlay(state, entry.atMs);
+  // The first entry of a log decides its level.
+  state.level = state.recent.size === 0 ? entry.level : state.level;
+  let changes: Changes;
   try {
-    entry.actions.forEach((action) => applyAction(overlay, action));
-    assertReferences(overlay, overlay.changes());
+    changes = applyActions(state, entry);
   } catch (error) {
-    if (!isSwarmError(error) || error.code === 'unimplemented') {
+    if (!isSwarmError(error)) {
       throw error;
     }
     state.logIndex = logIndex;
     state.remember({ id: entry.id, logIndex, isOk: false });
     return rejected(header, error);
   }
+  const { overlay, level, draft } = changes;
+  state.level = level;
+  draft?.historyChanges.forEach((change) => state.history.map(change));
   const events = commit(state, overlay, logIndex);
-  const history = (entry.history ?? []).map((record, seq) => {
+  const history = [...(entry.history ?? []), ...overlay.records].map((record, seq) => {
     const chain = linkRecord(state, record, logIndex);
     return deepFreeze({ id: historyId(logIndex, seq), logIndex, seq, record, ...(chain && { chain }) });
   });
-  for (const { kind, base, next } of overlay.changes()) {
-    if (kind === 'node' && (endsChain(base as Node | undefined) || endsChain(next as Node | undefined))) {
-      state.auditHead = undefined;
-    }
+  if (level < MANAGER_LEVEL && events.some(isEndOfChain)) {
+    state.auditHead = undefined;
   }
   state.history.append(history);
   if (overlay.trimUpTo !== undefined) {
@@ -88,6 +85,30 @@ export function applyEntry(state: StoreState, entry: Entry, logIndex: number): A
   state.remember({ id: entry.id, logIndex, isOk: true });
   return { ...header, events, history };
 }
+
+interface Changes {
+  readonly overlay: Overlay;
+  /** The level of the state afterwards. */
+  readonly level: number;
+  readonly draft?: StateDraft;
+}
+
+function applyActions(state: StoreState, { level, actions, atMs }: Entry): Changes {
+  if (level !== state.level) {
+    throw new SwarmError('version_conflict', 'the change was planned before the state was migrated');
+  }
+  const overlay = new Overlay(state, atMs);
+  const [first] = actions;
+  if (first?.op === 'migrate') {
+    return { overlay, level: first.level, draft: applyMigration(state, overlay, first) };
+  }
+  actions.forEach((action) => applyAction(overlay, action as Exclude<StoreAction, MigrateAction>));
+  assertReferences(overlay, overlay.changes());
+  return { overlay, level };
+}
+
+const isEndOfChain = (event: StoreEvent): boolean =>
+  event.kind === 'node' && (endsChain(event.old) || endsChain(event.new));
 
 /** Returns an ID that sorts lexicographically by log index and sequence number. */
 function historyId(logIndex: number, seq: number): string {
@@ -102,13 +123,13 @@ function rejected(header: Pick<AppliedEntry, 'logIndex' | 'entryId'>, error: Swa
   return { ...header, error, events: [], history: [] };
 }
 
-function applyAction(overlay: Overlay, action: StoreAction | UnknownAction): void {
+function applyAction(overlay: Overlay, action: Exclude<StoreAction, MigrateAction>): void {
   switch (action.op) {
     case 'put':
       if (overlay.get(action.k, action.o.id) !== undefined) {
         throw new SwarmError('already_exists', `${KIND_TITLES[action.k]} ${action.o.id} already exists`);
       }
-      overlay.put(action.k, action.o);
+      overlay.store(action.k, action.o);
       return;
     case 'set':
       applySet(overlay, action);
@@ -130,13 +151,8 @@ function applyAction(overlay: Overlay, action: StoreAction | UnknownAction): voi
     case 'trim':
       overlay.trimHistory(action.upTo);
       return;
-    case 'unknown':
-      if (!action.isIgnorable) {
-        throw new SwarmError(
-          'unimplemented',
-          `log entry has the unknown action ${action.k}.${action.name}; upgrade this manager`,
-        );
-      }
+    case 'replace':
+      overlay.store(action.k, action.o).keepsTimes = true;
       return;
     default:
       assertNever(action, 'store action');
@@ -148,21 +164,21 @@ function versionOf(action: { readonly ver?: number }): { readonly version?: numb
 }
 
 function applyMerge(overlay: Overlay, { k: kind, o: object, f: fields }: MergeAction): void {
-  const current: AnyObject | undefined = overlay.get(kind, object.id);
+  const current = overlay.stored(kind, object.id);
   const values = object as unknown as Readonly<Record<string, unknown>>;
   const changes = Object.fromEntries(fields.map((field) => [field, values[field]]));
-  overlay.put(kind, current === undefined ? object : deepFreeze(withFields(current, changes)));
+  overlay.store(kind, current === undefined ? object : deepFreeze(withFields(current, changes)));
 }
 
 function applyRetime(overlay: Overlay, { k: kind, id, t: changes }: RetimeAction): void {
-  const current: AnyObject | undefined = overlay.get(kind, id);
+  const current = overlay.stored(kind, id);
   if (current !== undefined) {
-    overlay.put(kind, deepFreeze(changes.reduce<AnyObject>(withTimeChange, current)));
+    overlay.store(kind, deepFreeze(changes.reduce<AnyObject>(withTimeChange, current)));
   }
 }
 
 function applySet(overlay: Overlay, action: SetAction): void {
-  const current: AnyObject | undefined = overlay.get(action.k, action.id);
+  const current = overlay.stored(action.k, action.id);
   if (current === undefined) {
     throw new SwarmError('not_found', `${KIND_TITLES[action.k]} ${action.id} not found`);
   }
@@ -171,14 +187,14 @@ function applySet(overlay: Overlay, action: SetAction): void {
   }
   assertWhen(action.k, current, action.when);
   const removed = Object.fromEntries((action.u ?? []).map((field) => [field, undefined]));
-  overlay.put(action.k, deepFreeze(withFields(current, { ...action.f, ...removed })));
+  overlay.store(action.k, deepFreeze(withFields(current, { ...action.f, ...removed })));
 }
 
 /** Commits the overlay to the state. Releases all old claims before acquiring any new ones. */
 function commit(state: StoreState, overlay: Overlay, logIndex: number): StoreEvent[] {
   const events: StoreEvent[] = [];
-  for (const { kind, id, base, next } of overlay.changes()) {
-    if (next === base) {
+  for (const { kind, id, base, next, keepsTimes } of overlay.changes()) {
+    if (next === base && keepsTimes !== true) {
       continue;
     }
     if (next === undefined) {
@@ -187,7 +203,13 @@ function commit(state: StoreState, overlay: Overlay, logIndex: number): StoreEve
       }
       continue;
     }
-    const stored = stamp(state, { kind, base, next, logIndex, nowMs: overlay.nowMs });
+    const stored = stamp(state, {
+      kind,
+      base,
+      next,
+      logIndex,
+      nowMs: keepsTimes === true ? undefined : overlay.nowMs,
+    });
     events.push(
       (base === undefined
         ? { kind, op: 'create', id, new: stored }
@@ -207,16 +229,17 @@ interface Stamp {
   readonly base: AnyObject | undefined;
   readonly next: AnyObject;
   readonly logIndex: number;
-  readonly nowMs: number;
+  /** Undefined keeps the object's times. */
+  readonly nowMs: number | undefined;
 }
 
 function stamp(state: StoreState, { kind, base, next, logIndex, nowMs }: Stamp): AnyObject {
-  const stored = { ...next, version: logIndex, updatedAtMs: nowMs };
-  stored.createdAtMs = base === undefined ? nowMs : next.createdAtMs;
+  const stored = { ...storedFormOf(next), version: logIndex, updatedAtMs: nowMs ?? next.updatedAtMs };
+  stored.createdAtMs = base === undefined ? (nowMs ?? next.createdAtMs) : next.createdAtMs;
   if (kind === 'task' && (base === undefined || (base as Task).nodeId !== (stored as Task).nodeId)) {
     state.internTask(stored as Task);
   } else if (kind === 'service') {
     state.internService(stored as Service);
   }
-  return deepFreeze(stored);
+  return currentFormOf(state.level, kind, deepFreeze(stored));
 }

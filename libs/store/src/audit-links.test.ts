@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { encodeEntry } from './entry.ts';
 import { toEntry } from './plan.ts';
 import { Store } from './store.ts';
+import { oldStore } from './testing/previous-release.ts';
 import type { WriteTx } from './tx.ts';
 
 function run(store: Store, fn: (tx: WriteTx) => unknown): void {
@@ -27,8 +28,8 @@ test('links audit records from the start of the chain, also across a snapshot wi
   expect(restored.auditHead()).toEqual(store.auditHead());
 });
 
-test('an older manager ends the chain, and a joining one does not', () => {
-  const store = new Store();
+test('in a log of format 1, a manager before 0.4.0 ends the chain, and a joining one does not', () => {
+  const store = oldStore({});
   const manager = { raftId: 1, addr: 'a', reachability: 'reachable', isLeader: false } as NonNullable<
     Node['manager']
   >;

@@ -1,7 +1,7 @@
-import { supports, type AuditHead, type AuditLink, type HistoryRecord, type Node } from '@skep/model';
+import type { AuditHead, AuditLink, HistoryRecord } from '@skep/model';
 import { linkAfter } from '@skep/model/audit-chain';
 
-/** The part of the state that holds the hash chain. It is not in the digest, because older managers lack it. */
+/** The part of the state that holds the hash chain. */
 interface ChainState {
   auditHead: AuditHead | undefined;
 }
@@ -18,13 +18,4 @@ export function linkRecord(
   const link = linkAfter(record.startsChain === true ? undefined : state.auditHead, record);
   state.auditHead = { number: link.number, hash: link.hash, atMs: record.atMs, logIndex };
   return link;
-}
-
-/**
- * Whether a change of this node ends the chain. An older manager drops the head from its snapshots, so all managers
- * drop it, and the leader starts a new chain after the upgrade. A joining manager has neither a level nor a URL.
- */
-export function endsChain(node: Pick<Node, 'manager'> | undefined): boolean {
-  const manager = node?.manager;
-  return (manager?.level ?? manager?.apiUrl) !== undefined && !supports({ manager }, 'auditLog');
 }

@@ -1,13 +1,11 @@
 import { encodeCbor, sha256Hex } from '@skep/kernel';
 
 import type { StoreEvent } from './apply.ts';
-import { KINDS, isIgnorable, isMerged, type Kind } from './objects.ts';
+import { KINDS, type Kind } from './objects.ts';
 import type { AnyObject, StoreState } from './state.ts';
 
-/** Digest versions. A state with kinds that older managers skip has another one, and is not compared with theirs. */
-const DIGEST_VERSION = 1;
-const DIGEST_VERSION_WITH_IGNORABLE = 2;
-const IGNORABLE_KINDS = KINDS.filter((kind) => isIgnorable(kind) && !isMerged(kind));
+/** Managers compare only digests of the same version. Versions 1 and 2 left some kinds out. */
+const DIGEST_VERSION = 3;
 
 const MODULUS = 2 ** 48;
 
@@ -28,7 +26,7 @@ export class StateDigest {
   markDirty(events: readonly StoreEvent[]): void {
     for (const { kind, id, old } of events) {
       const key = `${kind}/${id}`;
-      if (!isMerged(kind) && !this.#dirty.has(key)) {
+      if (!this.#dirty.has(key)) {
         this.#dirty.set(key, { kind, id, was: old });
       }
     }
@@ -39,7 +37,7 @@ export class StateDigest {
     this.#low = 0;
     this.#high = 0;
     this.#dirty = new Map();
-    for (const kind of KINDS.filter((each) => !isMerged(each))) {
+    for (const kind of KINDS) {
       for (const id of state.tables[kind].keys()) {
         this.#dirty.set(`${kind}/${id}`, { kind, id, was: undefined });
       }
@@ -80,9 +78,7 @@ export class StateDigest {
         [...state.recent.values()].at(-1) ?? null,
       ]),
     );
-    const hasIgnorable = IGNORABLE_KINDS.some((kind) => state.tables[kind].size > 0);
-    const version = hasIgnorable ? DIGEST_VERSION_WITH_IGNORABLE : DIGEST_VERSION;
-    return `${String(version)}.${hex48(this.#high)}${hex48(this.#low)}${tail.slice(0, 16)}`;
+    return `${String(DIGEST_VERSION)}.${hex48(this.#high)}${hex48(this.#low)}${tail.slice(0, 16)}`;
   }
 
   #add(kind: Kind, object: AnyObject, sign: 1 | -1): void {

@@ -62,13 +62,7 @@ describe('entries', () => {
 describe('entries of other versions', () => {
   const wire = (action: object): Uint8Array => encodeCbor({ v: 1, id: 'e', atMs: 1, actions: [action] });
 
-  test('skips an unknown action that is marked as ignorable', () => {
-    const applied = new Store().apply(wire({ op: 'put', k: 'widget', o: { id: 'v' }, ign: true }), 1);
-    expect(applied.error).toBeUndefined();
-    expect(applied.events).toEqual([]);
-  });
-
-  test('an unknown action that is not ignorable stops the manager', () => {
+  test('an unknown action stops the manager', () => {
     const store = new Store();
     expect(() => store.apply(wire({ op: 'put', k: 'widget', o: { id: 'v' } }), 1)).toThrow(
       'upgrade this manager',

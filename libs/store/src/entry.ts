@@ -1,8 +1,9 @@
 import { SwarmError, decodeCbor, encodeCbor } from '@skep/kernel';
-import type { HistoryRecord, TaskStatus } from '@skep/model';
+import { MANAGER_LEVEL, type HistoryRecord, type TaskStatus } from '@skep/model';
 
 import { deepFreeze } from './freeze.ts';
-import { isIgnorable, isKind, type Kind } from './objects.ts';
+import { formatOfLevel, levelOfFormat } from './migrations/stored-form.ts';
+import { isKind, type Kind } from './objects.ts';
 import type { TimeChange } from './retime.ts';
 import type { AnyObject } from './state.ts';
 import type { Scalar } from './tx.ts';
@@ -12,8 +13,6 @@ export const ENTRY_CHANGES_MAX = 200;
 
 /** Maximum size of an encoded entry. */
 export const ENTRY_BYTES_MAX = 1.5 * 1024 * 1024;
-
-const ENTRY_VERSION = 1;
 
 export interface PutAction {
   readonly op: 'put';
@@ -71,15 +70,20 @@ export interface TrimAction {
   readonly upTo: number;
 }
 
-/**
- * An action that this version does not know. A newer manager sets `ign` on actions that older ones may skip. Any other
- * unknown action stops the manager, because its state would diverge.
- */
-export interface UnknownAction {
-  readonly op: 'unknown';
-  readonly k: string;
-  readonly name: string;
-  readonly isIgnorable: boolean;
+/** Stores an object as it is, with its times. It prepares a migration. */
+export interface ReplaceAction {
+  readonly op: 'replace';
+  readonly k: Kind;
+  readonly o: AnyObject;
+}
+
+/** Runs the migrations up to a level. */
+export interface MigrateAction {
+  readonly op: 'migrate';
+  readonly k: 'cluster';
+  readonly level: number;
+  /** The number of objects of merged kinds that were replaced after a log index. All others are dropped. */
+  readonly aligned?: { readonly after: number; readonly count: number };
 }
 
 export type StoreAction =
@@ -89,17 +93,20 @@ export type StoreAction =
   | StatusAction
   | DeleteAction
   | RetimeAction
-  | TrimAction;
+  | TrimAction
+  | ReplaceAction
+  | MigrateAction;
 
 /** One Raft proposal, applied atomically. */
 export interface Entry {
-  readonly v: 1;
+  /** The level of the state for which the entry was planned. A state of another level rejects it. */
+  readonly level: number;
   /** The proposal ID. An entry whose ID was already applied is a no-op. */
   readonly id: string;
   readonly requestId?: string;
   /** The proposer's time, used as the creation and update time of the changed objects. */
   readonly atMs: number;
-  readonly actions: readonly (StoreAction | UnknownAction)[];
+  readonly actions: readonly StoreAction[];
   readonly history?: readonly HistoryRecord[];
 }
 
@@ -112,13 +119,10 @@ type Wire = Record<string, unknown>;
 export function encodeEntry(entry: Entry): Uint8Array {
   const shared = new SharedValues(entry.actions);
   const wire: Wire = {
-    v: ENTRY_VERSION,
+    v: formatOfLevel(entry.level),
     id: entry.id,
     atMs: entry.atMs,
-    actions: entry.actions.map((action) => {
-      const encoded = action.op === 'put' ? shared.encodePut(action) : action;
-      return isIgnorable(action.k) || action.op === 'retime' ? { ...encoded, ign: true } : encoded;
-    }),
+    actions: entry.actions.map((action) => (action.op === 'put' ? shared.encodePut(action) : action)),
   };
   if (entry.requestId !== undefined) {
     wire['requestId'] = entry.requestId;
@@ -193,11 +197,9 @@ function isShareable(value: unknown): value is object {
  */
 export function decodeEntry(bytes: Uint8Array): Entry {
   const wire = asRecord(decodeCbor(bytes), 'entry');
-  if (wire['v'] !== ENTRY_VERSION) {
-    throw new SwarmError(
-      'unimplemented',
-      `log entry has format ${String(wire['v'])}, but this manager supports format ${String(ENTRY_VERSION)}; upgrade this manager`,
-    );
+  const level = levelOfFormat(wire['v']);
+  if (level === undefined) {
+    throw needsUpgrade(`has format ${String(wire['v'])}`);
   }
   const { id, atMs, actions, requestId, history } = wire;
   if (typeof id !== 'string' || typeof atMs !== 'number' || !Array.isArray(actions)) {
@@ -205,7 +207,7 @@ export function decodeEntry(bytes: Uint8Array): Entry {
   }
   const shared = deepFreeze(Array.isArray(wire['shared']) ? (wire['shared'] as unknown[]) : []);
   return {
-    v: 1,
+    level,
     id,
     atMs,
     actions: actions.map((action: unknown) => decodeAction(asRecord(action, 'action'), shared)),
@@ -214,7 +216,7 @@ export function decodeEntry(bytes: Uint8Array): Entry {
   };
 }
 
-function decodeAction(wire: Wire, shared: readonly unknown[]): StoreAction | UnknownAction {
+function decodeAction(wire: Wire, shared: readonly unknown[]): StoreAction {
   const { op, k } = wire;
   if (typeof op !== 'string' || typeof k !== 'string') {
     throw corruptEntry('action has no operation or kind');
@@ -222,16 +224,27 @@ function decodeAction(wire: Wire, shared: readonly unknown[]): StoreAction | Unk
   if (op === 'trim' && k === 'history' && typeof wire['upTo'] === 'number') {
     return { op, k, upTo: wire['upTo'] };
   }
-  if (!isKind(k) || !['put', 'set', 'merge', 'status', 'del', 'retime'].includes(op)) {
-    return { op: 'unknown', k, name: op, isIgnorable: wire['ign'] === true };
+  if (op === 'migrate') {
+    return decodeMigrate(wire);
   }
-  if (op === 'put') {
+  if (!isKind(k) || !['put', 'replace', 'set', 'merge', 'status', 'del', 'retime'].includes(op)) {
+    throw needsUpgrade(`has the unknown action ${k}.${op}`);
+  }
+  if (op === 'put' || op === 'replace') {
     return { op, k, o: decodePut(wire, shared) };
   }
   if (op === 'merge') {
     return { op, k, o: decodePut(wire, shared), f: Array.isArray(wire['f']) ? (wire['f'] as string[]) : [] };
   }
   return decodeChange(wire, op, k);
+}
+
+function decodeMigrate(wire: Wire): MigrateAction {
+  const action = wire as unknown as MigrateAction;
+  if (action.level > MANAGER_LEVEL) {
+    throw needsUpgrade(`migrates the state to level ${String(action.level)}`);
+  }
+  return action;
 }
 
 function decodeChange(wire: Wire, op: string, k: Kind): StoreAction {
@@ -281,6 +294,11 @@ function asRecord(value: unknown, what: string): Wire {
     throw corruptEntry(`${what} is not a map`);
   }
   return value as Wire;
+}
+
+/** The manager must stop, because its state would diverge if it skipped the entry. */
+function needsUpgrade(what: string): SwarmError {
+  return new SwarmError('unimplemented', `log entry ${what}; upgrade this manager`);
 }
 
 function corruptEntry(what: string): SwarmError {

@@ -98,24 +98,7 @@ export const KINDS = [
   'preview',
 ] as const satisfies readonly Kind[];
 
-/**
- * Kinds that an older manager may skip, which keeps a downgrade possible. Their objects are only created and removed,
- * unconditionally, so that a manager that lacks them rejects no entry.
- */
-const IGNORABLE: ReadonlySet<string> = new Set<Kind>([
-  'login',
-  'backupPlan',
-  'backup',
-  'upgrade',
-  'serviceWebhook',
-  'jobRun',
-]);
-
-/**
- * Ignorable kinds whose objects change. They are written with the `merge` action, which cannot fail, so one entry can hold
- * them and other objects. They are not part of the digest, because a manager that ran an earlier version lacks some of
- * them until the leader writes them again.
- */
+/** Kinds that are written with the `merge` action. It cannot fail, so such a write never rejects the entry that it is part of. */
 const MERGED: ReadonlySet<string> = new Set<Kind>([
   'volume',
   'volumeTransfer',
@@ -128,10 +111,6 @@ const MERGED: ReadonlySet<string> = new Set<Kind>([
   'volumeSet',
   'preview',
 ]);
-
-export function isIgnorable(kind: string): boolean {
-  return IGNORABLE.has(kind) || MERGED.has(kind);
-}
 
 export function isMerged(kind: string): boolean {
   return MERGED.has(kind);

@@ -12,6 +12,7 @@ import type { RetimeAction } from './entry.ts';
 import { deepFreeze } from './freeze.ts';
 import { claimsOf, hasSameClaims, networkOfClaim } from './index-keys.ts';
 import { LayeredView } from './layered-view.ts';
+import { currentFormOf, storedFormOf } from './migrations/stored-form.ts';
 import { KIND_TITLES, nameOf, type Kind, type ObjectOf } from './objects.ts';
 import { projectOf, withProject } from './ownership.ts';
 import type { AnyObject, StoreState } from './state.ts';
@@ -30,6 +31,8 @@ export interface PendingChange {
   when?: Record<string, Scalar>;
   /** The status was changed with `setTaskStatus`, not patched as a field. */
   isStatusChange?: boolean;
+  /** The object is converted or copied, not changed, so it keeps its creation and update time. */
+  keepsTimes?: boolean;
 }
 
 const changeKey = (kind: Kind, id: string): string => `${kind}/${id}`;
@@ -127,7 +130,7 @@ export class Overlay extends LayeredView<PendingChange> implements WriteTx {
   }
 
   setTaskStatus(taskId: string, status: TaskStatus): boolean {
-    const task = this.get('task', taskId);
+    const task = this.stored('task', taskId);
     if (task === undefined) {
       return false;
     }
@@ -142,7 +145,7 @@ export class Overlay extends LayeredView<PendingChange> implements WriteTx {
     if (isTerminalState(status.state) && task.endedAtMs === undefined) {
       next.endedAtMs = this.nowMs;
     }
-    this.put('task', deepFreeze(next)).isStatusChange = true;
+    this.store('task', deepFreeze(next)).isStatusChange = true;
     return true;
   }
 
@@ -177,6 +180,17 @@ export class Overlay extends LayeredView<PendingChange> implements WriteTx {
 
   detach(): void {
     this.state = this.state.copyObjects();
+  }
+
+  /** Returns an object in the form of the state's level, which is the form that actions change. */
+  stored<K extends Kind>(kind: K, id: string): ObjectOf[K] | undefined {
+    const object = this.get(kind, id);
+    return object && storedFormOf(object);
+  }
+
+  /** Like {@link put}, for an object in the form of the state's level. */
+  store(kind: Kind, object: AnyObject): PendingChange {
+    return this.put(kind, currentFormOf(this.state.level, kind, object));
   }
 
   /** Stores an object as is. It must already be frozen. */

@@ -20,6 +20,8 @@ export interface Planned<T> {
   readonly history: readonly HistoryRecord[];
   /** The proposer's time. */
   readonly nowMs: number;
+  /** The level of the state on which the change was planned. */
+  readonly level: number;
 }
 
 /** Fields that the store sets. */
@@ -40,6 +42,8 @@ const OP_ORDER: Readonly<Record<StoreAction['op'], number>> = {
   put: 4,
   retime: 5,
   trim: 6,
+  replace: 7,
+  migrate: 8,
 };
 
 export function compileActions(overlay: Overlay): StoreAction[] {
@@ -177,7 +181,7 @@ export function toEntry(planned: Planned<unknown>, identity: EntryIdentity): Ent
 
 function toOneEntry(planned: Planned<unknown>, identity: EntryIdentity): Entry {
   return defined({
-    v: 1,
+    level: planned.level,
     id: identity.newId(),
     atMs: planned.nowMs,
     actions: planned.actions,

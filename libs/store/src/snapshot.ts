@@ -3,10 +3,9 @@ import type { AuditHead, HistoryEntry, Service, Task } from '@skep/model';
 
 import { deepFreeze } from './freeze.ts';
 import type { HistoryLog } from './history-log.ts';
-import { KINDS, isIgnorable, isKind, type Kind } from './objects.ts';
+import { currentFormOf, formatOfLevel, levelOfFormat, storedFormOf } from './migrations/stored-form.ts';
+import { KINDS, isKind, type Kind } from './objects.ts';
 import { StoreState, type AnyObject, type RecentEntry } from './state.ts';
-
-const SNAPSHOT_VERSION = 1;
 
 /** Maximum number of objects per part, so that a large snapshot can be written incrementally. */
 const PART_OBJECTS_MAX = 500;
@@ -27,18 +26,19 @@ export function captureState(state: StoreState): StateImage {
   const history = state.history.copy();
   const recent = [...state.recent.values()];
   const { logIndex, auditHead } = state;
+  const format = formatOfLevel(state.level);
   return {
     logIndex,
     *parts() {
-      yield frame(encodeCbor({ v: SNAPSHOT_VERSION, t: 'head', logIndex, ...(auditHead && { auditHead }) }));
+      yield frame(encodeCbor({ v: format, t: 'head', logIndex, ...(auditHead && { auditHead }) }));
       const specs = new SpecTable();
       for (const { kind, objects } of tables) {
         objects.sort((a, b) => (a.id < b.id ? -1 : 1));
         const count = PART_OBJECTS_MAX_OF[kind] ?? PART_OBJECTS_MAX;
         for (let start = 0; start < objects.length; start += count) {
           const part = objects.slice(start, start + count);
-          const table = { t: 'table', k: kind, o: part.map((object) => specs.pack(kind, object)) };
-          yield frame(encodeCbor(isIgnorable(kind) ? { ...table, ign: true } : table));
+          const packed = part.map((object) => specs.pack(kind, storedFormOf(object)));
+          yield frame(encodeCbor({ t: 'table', k: kind, o: packed }));
         }
       }
       yield frame(encodeCbor({ t: 'specs', s: specs.encoded }));
@@ -126,12 +126,11 @@ export function* restoreState(bytes: Uint8Array): Steps<StoreState> {
   if (head?.['t'] !== 'head' || typeof head['logIndex'] !== 'number') {
     throw corruptSnapshot('missing header');
   }
-  if (head['v'] !== SNAPSHOT_VERSION) {
-    throw new SwarmError(
-      'unimplemented',
-      `snapshot has format ${String(head['v'])}, but this manager supports format ${String(SNAPSHOT_VERSION)}; upgrade this manager`,
-    );
+  const level = levelOfFormat(head['v']);
+  if (level === undefined) {
+    throw new SwarmError('unimplemented', `snapshot has format ${String(head['v'])}; upgrade this manager`);
   }
+  state.level = level;
   const tail = parts.find((part) => part['t'] === 'tail');
   if (tail === undefined || !Array.isArray(tail['history']) || !Array.isArray(tail['recent'])) {
     throw corruptSnapshot('unexpected end of data');
@@ -140,9 +139,7 @@ export function* restoreState(bytes: Uint8Array): Steps<StoreState> {
   state.logIndex = head['logIndex'];
   state.auditHead = head['auditHead'] as AuditHead | undefined;
   for (const part of parts) {
-    // A newer manager marks the tables that older ones may skip, as it does with actions.
-    const isSkipped = part['ign'] === true && !(typeof part['k'] === 'string' && isKind(part['k']));
-    if (part['t'] === 'table' && Array.isArray(part['o']) && !isSkipped) {
+    if (part['t'] === 'table' && Array.isArray(part['o'])) {
       restoreTable(state, part['k'], part['o'], specs);
       yield;
     }
@@ -180,9 +177,9 @@ function restoreTable(state: StoreState, kind: unknown, objects: unknown[], spec
     } else if (kind === 'service') {
       state.internService(object as Service);
     }
-    deepFreeze(object);
-    state.acquireClaims(kind, undefined, object);
-    state.replace(kind, object.id, object);
+    const current = currentFormOf(state.level, kind, deepFreeze(object));
+    state.acquireClaims(kind, undefined, current);
+    state.replace(kind, object.id, current);
   }
 }
 

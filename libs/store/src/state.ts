@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
-import type { AuditHead, Service, ServiceSpec, Task } from '@skep/model';
+import { MANAGER_LEVEL, type AuditHead, type Service, type ServiceSpec, type Task } from '@skep/model';
 
 import { HistoryLog } from './history-log.ts';
 import { claimsOf, hasSameClaims, networkOfClaim } from './index-keys.ts';
@@ -39,6 +39,8 @@ export const RECENT_ENTRIES_MAX = 4096;
 /** The replicated state and its indexes. Objects are immutable, and tables change only by applying entries. */
 export class StoreState {
   logIndex = 0;
+  /** The level of the stored form. It rises with a migration. The tables always hold today's form. */
+  level = MANAGER_LEVEL;
   readonly tables: ObjectTables = newObjectTables();
   readonly indexes = new Indexes();
   /** The tasks of each service that has been read since they last changed. Lists read them for every service. */
@@ -61,6 +63,7 @@ export class StoreState {
     const fill = <T>(target: Map<string, T>, source: ReadonlyMap<string, T>): void =>
       source.forEach((value, key) => target.set(key, value));
     copy.logIndex = this.logIndex;
+    copy.level = this.level;
     KINDS.forEach((kind) => fill<AnyObject>(copy.tables[kind], this.tables[kind]));
     this.indexes.copyTo(copy.indexes);
     fill(copy.claims, this.claims);

@@ -1,9 +1,10 @@
 import { assert, runSteps, type Steps } from '@skep/kernel';
-import type { AuditHead, HistoryEntry } from '@skep/model';
+import { MANAGER_LEVEL, type AuditHead, type HistoryEntry } from '@skep/model';
 
 import { applyEntry, type AppliedEntry } from './apply.ts';
 import { StateDigest, digestTables } from './digest.ts';
 import { decodeEntry, type Entry } from './entry.ts';
+import { planMigration } from './migrations/plan-migration.ts';
 import { Overlay } from './overlay.ts';
 import { compileActions, type Planned } from './plan.ts';
 import { StateView } from './read-view.ts';
@@ -31,6 +32,11 @@ export class Store {
     return this.#state.logIndex;
   }
 
+  /** Whether the state has this version's level. Until then, it is stored in the form of the previous release. */
+  get isMigrated(): boolean {
+    return this.#state.level === MANAGER_LEVEL;
+  }
+
   /** Returns a view of the applied state. It is valid until the next entry is applied, so use it synchronously. */
   view(): ReadTx {
     return this.#view;
@@ -50,7 +56,22 @@ export class Store {
   plan<T>(fn: (tx: WriteTx) => T, options: { readonly nowMs: number }): Planned<T> {
     const overlay = new Overlay(this.#state, options.nowMs);
     const value = fn(overlay);
-    return { value, actions: compileActions(overlay), history: overlay.records, nowMs: options.nowMs };
+    const { level } = this.#state;
+    return { value, actions: compileActions(overlay), history: overlay.records, nowMs: options.nowMs, level };
+  }
+
+  /** Plans the entries that migrate the state. Propose each one after the one before it was applied. */
+  planMigration({ nowMs }: { readonly nowMs: number }): Planned<void>[] {
+    const { level } = this.#state;
+    return this.isMigrated
+      ? []
+      : planMigration(this.#state).map((actions) => ({
+          value: undefined,
+          actions,
+          history: [],
+          nowMs,
+          level,
+        }));
   }
 
   /**

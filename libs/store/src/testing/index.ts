@@ -1,2 +1,3 @@
 export { countReads, excessReads, type ReadCounts } from './count-reads.ts';
 export { findByScan } from './find-by-scan.ts';
+export { applyOldEntry, migrate, oldStore } from './previous-release.ts';

@@ -1,4 +1,11 @@
-import { defaultClusterSpec, type Cluster, type Node, type Service, type Task } from '@skep/model';
+import {
+  DEFAULT_CLUSTER_SETTINGS,
+  defaultClusterSpec,
+  type Cluster,
+  type Node,
+  type Service,
+  type Task,
+} from '@skep/model';
 
 import type { NewObject } from '../tx.ts';
 
@@ -55,5 +62,6 @@ export function aCluster(): NewObject<Cluster> {
     addressPools: ['10.0.0.0/8'],
     subnetPrefixLength: 24,
     dataPathPort: 4789,
+    ...DEFAULT_CLUSTER_SETTINGS,
   };
 }

@@ -15,9 +15,9 @@ class Cluster {
   #index = 0;
 
   change(fn: (tx: WriteTx) => void): void {
-    const { actions, nowMs } = this.store.plan(fn, { nowMs: 1 });
+    const { actions, nowMs, level } = this.store.plan(fn, { nowMs: 1 });
     this.#index += 1;
-    this.store.apply({ v: 1, id: String(this.#index), atMs: nowMs, actions }, this.#index);
+    this.store.apply({ level, id: String(this.#index), atMs: nowMs, actions }, this.#index);
   }
 
   get view(): ReadTx {
