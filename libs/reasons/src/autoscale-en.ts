@@ -16,7 +16,6 @@ export const autoscaleEn = {
     'autoscale.paused':
       'Autoscaling of {service} is paused, because the service has 0 replicas or is stopped.',
     'autoscale.invalid': '{service} is not autoscaled: {error}',
-    'autoscale.unsupported': '{service} is not autoscaled, because a manager has an older version of Skep.',
   },
   next: {
     'autoscale.stable': 'No action is needed.',
@@ -33,7 +32,6 @@ export const autoscaleEn = {
     'autoscale.updatePaused': 'Resume the update, or roll it back.',
     'autoscale.paused': 'Scale the service to a count within its range, or start its stack.',
     'autoscale.invalid': 'Correct or remove the autoscaling labels.',
-    'autoscale.unsupported': 'Upgrade all managers.',
   },
   notices: {
     autoscale: '{count} services cannot scale with their usage',

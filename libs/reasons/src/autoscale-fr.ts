@@ -20,8 +20,6 @@ export const autoscaleFr = {
       'L’autoscaling de {service} est suspendu tant que sa mise à jour ou son rollback est en pause.',
     'autoscale.paused': 'L’autoscaling de {service} est en pause, car le service a 0 réplica ou est arrêté.',
     'autoscale.invalid': 'L’autoscaling de {service} est inactif : {error}',
-    'autoscale.unsupported':
-      'L’autoscaling de {service} est inactif, car un manager a une version plus ancienne de Skep.',
   },
   next: {
     'autoscale.stable': 'Aucune action n’est nécessaire.',
@@ -39,7 +37,6 @@ export const autoscaleFr = {
     'autoscale.updatePaused': 'Reprenez la mise à jour, ou lancez un rollback.',
     'autoscale.paused': 'Choisissez un nombre de réplicas dans sa plage, ou démarrez sa stack.',
     'autoscale.invalid': 'Corrigez ou retirez les labels d’autoscaling.',
-    'autoscale.unsupported': 'Mettez tous les managers à niveau.',
   },
   notices: {
     autoscale: '{count} services ne peuvent pas s’adapter à leur utilisation',

@@ -10,7 +10,6 @@ const PROBLEMS: ReadonlySet<string> = new Set([
   'metricsMissing',
   'updatePaused',
   'invalid',
-  'unsupported',
 ]);
 
 const UNITS: Readonly<Record<string, readonly [unit: string, size: number]>> = {

@@ -15,14 +15,9 @@ export const domainsEn = {
       'Requests to {domain} fail, because no authentication service has the domain {auth}.',
     'domain.authDown':
       'Requests to {domain} fail, because no task of its authentication service {service} is running.',
-    'domain.closedOnNode':
-      '{node} rejects all requests to {domain}: its version of Skep cannot enforce the options of the route.',
-    'domain.optionsIgnored':
-      '{node} serves {domain} without some of its options: its version of Skep does not have them.',
     'proxy.noNodes': 'No proxy runs, because no node has the label {label}.',
     'proxy.unreachable':
       '{node} is not connected to the leader, so its proxy is down or has outdated routes.',
-    'proxy.outdated': '{node} cannot serve domains: its version of Skep has no proxy.',
     'proxy.others': 'Other nodes that cannot serve domains: {count}.',
     'node.proxyMissing': '{node} cannot serve domains: HAProxy is not installed.',
     'node.proxyPortInUse':
@@ -43,11 +38,8 @@ export const domainsEn = {
     'domain.authMissing':
       'Set forward-auth to the exact domain of an HTTP route that has no forward-auth itself.',
     'domain.authDown': 'Check the tasks of {service}.',
-    'domain.closedOnNode': 'Upgrade all proxy nodes.',
-    'domain.optionsIgnored': 'Upgrade all proxy nodes.',
     'proxy.noNodes': 'Add the label to a node, or remove it from the proxy settings.',
     'proxy.unreachable': 'Remove its address from DNS until it is back.',
-    'proxy.outdated': 'Upgrade the node.',
     'proxy.others': 'Check the state of the proxy on each node.',
     'node.proxyMissing': 'Install the package haproxy on that host. The node retries automatically.',
     'node.proxyPortInUse':

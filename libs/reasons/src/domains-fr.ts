@@ -15,14 +15,9 @@ export const domainsFr = {
       'Les requêtes vers {domain} échouent, car aucun service d’authentification n’a le domaine {auth}.',
     'domain.authDown':
       'Les requêtes vers {domain} échouent, car aucune tâche de son service d’authentification {service} ne s’exécute.',
-    'domain.closedOnNode':
-      '{node} rejette toutes les requêtes vers {domain}, car sa version de Skep ne peut pas appliquer les options de la route.',
-    'domain.optionsIgnored':
-      '{node} sert {domain} sans certaines de ses options, car sa version de Skep ne les connaît pas.',
     'proxy.noNodes': 'Aucun proxy ne fonctionne, car aucun nœud n’a le label {label}.',
     'proxy.unreachable':
       '{node} n’est pas connecté au leader : son proxy est arrêté ou ses routes sont périmées.',
-    'proxy.outdated': '{node} ne peut pas servir les domaines : sa version de Skep n’a pas de proxy.',
     'proxy.others': 'Autres nœuds qui ne peuvent pas servir les domaines : {count}.',
     'node.proxyMissing': '{node} ne peut pas servir les domaines : HAProxy n’est pas installé.',
     'node.proxyPortInUse':
@@ -44,11 +39,8 @@ export const domainsFr = {
     'domain.authMissing':
       'Indiquez dans forward-auth le domaine exact d’une route HTTP qui n’a pas elle-même de forward-auth.',
     'domain.authDown': 'Vérifiez les tâches de {service}.',
-    'domain.closedOnNode': 'Mettez à niveau tous les nœuds du proxy.',
-    'domain.optionsIgnored': 'Mettez à niveau tous les nœuds du proxy.',
     'proxy.noNodes': 'Ajoutez le label à un nœud, ou retirez-le des réglages du proxy.',
     'proxy.unreachable': 'Retirez son adresse du DNS jusqu’à son retour.',
-    'proxy.outdated': 'Mettez le nœud à niveau.',
     'proxy.others': 'Vérifiez l’état du proxy sur chaque nœud.',
     'node.proxyMissing': 'Installez le paquet haproxy sur cet hôte. Le nœud réessaie automatiquement.',
     'node.proxyPortInUse':

@@ -12,7 +12,6 @@ export const floatingIpFr = {
     'floatingIp.noStandby': 'Aucun autre nœud ne peut reprendre l’IP flottante {address}.',
     'floatingIp.hookFailed': 'Le hook de l’IP flottante {address} a échoué : {error}',
     'floatingIp.unhealthy': 'Le proxy de {node} échoue à son contrôle de santé.',
-    'floatingIp.outdated': 'La version de Skep sur {node} n’a pas d’IP flottante.',
     'floatingIp.otherSubnet': '{node} n’a pas d’adresse dans le sous-réseau de {address}.',
     'floatingIp.noServerId': '{node} n’a pas de label {label} valide.',
     'floatingIp.tooMany': '{node} n’est pas utilisé, car {max} autres nœuds peuvent porter l’IP flottante.',
@@ -33,7 +32,6 @@ export const floatingIpFr = {
     'floatingIp.hookFailed':
       'Le leader réessaie automatiquement. D’ici là, l’adresse ne peut pas se déplacer.',
     'floatingIp.unhealthy': 'Lisez log/proxy.log dans le répertoire de données de cet hôte.',
-    'floatingIp.outdated': 'Mettez le nœud à niveau.',
     'floatingIp.otherSubnet': 'VRRP ne fonctionne que dans un seul réseau local.',
     'floatingIp.noServerId': 'Donnez-lui pour valeur l’ID du serveur chez l’hébergeur.',
     'floatingIp.tooMany': 'Pour choisir les nœuds, définissez un label de nœud dans les réglages du proxy.',

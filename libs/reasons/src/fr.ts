@@ -57,9 +57,6 @@ export const fr: Texts = {
     'sched.plugin': 'Aucun nœud ne dispose du plugin {plugin}.',
     'sched.ipv6': 'La tâche a besoin d’IPv6, qui est désactivé sur les nœuds.',
     'sched.encryption': 'Le réseau {net} est chiffré, et {node} ne peut pas chiffrer : {cause}.',
-    'sched.isolation':
-      'La version de Skep des nœuds ne peut appliquer ni l’isolation des projets ni une politique réseau.',
-    'sched.version': 'La version de Skep des nœuds est trop ancienne pour cette tâche.',
     'sched.network': 'Le réseau {net} n’a plus d’adresse IP libre.',
     'sched.networkUnnamed': 'Un des réseaux de la tâche n’a plus d’adresse IP libre.',
     'sched.networkMissing': 'Le réseau {net} n’existe pas.',
@@ -222,16 +219,13 @@ export const fr: Texts = {
     'sched.plugin': 'Démarrez le plugin sur un nœud, ou utilisez un driver disponible sur les nœuds.',
     'sched.ipv6': 'Activez IPv6 sur un nœud, ou utilisez un réseau et une adresse d’hôte sans IPv6.',
     'sched.encryption': 'Rendez WireGuard disponible sur un nœud que la tâche peut utiliser.',
-    'sched.isolation': 'Mettez les nœuds à niveau.',
-    'sched.version': 'Mettez les nœuds à niveau.',
     'sched.networkMissing': 'Créez le réseau, puis redéployez le service.',
     'sched.subnet': 'Supprimez les réseaux inutiles, ou agrandissez les pools d’adresses.',
     'sched.staticAddress': 'Choisissez une adresse libre du sous-réseau, ou retirez l’adresse statique.',
     'sched.portRange': 'Publiez un port fixe, ou libérez un port publié ou réservé entre 30000 et 32767.',
     'sched.network':
       'Déconnectez du réseau les services et conteneurs inutiles, ou utilisez un réseau avec un sous-réseau plus grand.',
-    'sched.sidecar':
-      'Comparez les contraintes, les plateformes et les volumes des deux services. Le nœud doit aussi exécuter Skep 0.4.0 ou une version ultérieure.',
+    'sched.sidecar': 'Comparez les contraintes, les plateformes et les volumes des deux services. ',
     'sched.target': 'Cherchez pourquoi {target} est en attente.',
     'sched.colocation':
       'Corrigez cela sur {node}, ou redémarrez {target} pour déplacer les deux tâches vers un nœud adapté.',
@@ -362,8 +356,6 @@ export const fr: Texts = {
     'sched.plugin': 'Plugin {plugin} absent.',
     'sched.ipv6': 'IPv6 est désactivé.',
     'sched.encryption': 'Ne peut pas rejoindre le réseau chiffré {net} : {cause}.',
-    'sched.isolation': 'Version de Skep trop ancienne pour l’isolation réseau.',
-    'sched.version': 'Version de Skep trop ancienne.',
     'sched.constraint': 'Ne satisfait pas {constraint}.',
     'sched.platform': 'L’image ne prend pas en charge {platform}.',
     'sched.port': 'Le port {port} est utilisé par {service}.',

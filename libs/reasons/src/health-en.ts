@@ -6,9 +6,9 @@ export const healthEn = {
       'Tasks run on a node that no longer satisfies {constraint}, and cannot restart there: {tasks}.',
     'check.failed': 'The check “{check}” could not run: {error}',
     'cluster.notLeader':
-      'Usage, traffic, autoscaling and notifications are not checked: the leader runs an older version or did not respond.',
+      'Usage, traffic, autoscaling and notifications are not checked: the leader did not respond.',
     'cluster.unprobed':
-      'The data path is not checked on {nodes}: older version, no probe result yet, or no peer that probes.',
+      'The data path is not checked on {nodes}: no probe result yet, or no peer that probes.',
     'cluster.certificateEarly': 'The certificate of {node} is not yet valid.',
     'usage.unknown': 'CPU, memory and disk usage are not checked on {nodes}: there is no recent sample.',
     'manager.two': 'Two managers have no fault tolerance: if either fails, the cluster loses quorum.',
@@ -44,14 +44,14 @@ export const healthEn = {
     'service.excludedNode':
       'Correct the node or the constraints of {self}, or make another node satisfy them. Move local volumes with their tasks. To stop the tasks, drain the node.',
     'check.failed': 'Report this as a bug. No alert resolves while it lasts.',
-    'cluster.notLeader': 'Upgrade all managers, or try again.',
-    'cluster.unprobed': 'Wait for the next probe, or upgrade these nodes.',
+    'cluster.notLeader': 'Try again.',
+    'cluster.unprobed': 'Wait for the next probe.',
     'cluster.certificateEarly': 'Check the clocks of the managers and of this node.',
     'usage.unknown': 'Wait for the next sample. If none arrives, check these nodes.',
     'manager.two': 'Add a third manager, or demote one.',
     'manager.even': 'Add a manager, or demote one.',
     'manager.many': 'Demote some. Three or five are enough for any cluster.',
-    'manager.unchecked': 'If this lasts, upgrade the manager or read its log.',
+    'manager.unchecked': 'If this lasts, read the log of the manager.',
     'manager.leftBehind':
       'It is demoted when it reaches the other managers. Otherwise, run swarm leave --force on it and join again.',
     'manager.diskFull': 'Free disk space on it.',

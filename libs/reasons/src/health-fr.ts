@@ -6,9 +6,9 @@ export const healthFr = {
       'Des tâches tournent sur un nœud qui ne satisfait plus {constraint}, et ne peuvent pas y redémarrer : {tasks}.',
     'check.failed': 'La vérification « {check} » n’a pas pu s’exécuter : {error}',
     'cluster.notLeader':
-      'L’utilisation, le trafic, l’autoscaling et les notifications ne sont pas vérifiés : le leader a une version plus ancienne ou n’a pas répondu.',
+      'L’utilisation, le trafic, l’autoscaling et les notifications ne sont pas vérifiés : le leader n’a pas répondu.',
     'cluster.unprobed':
-      'Le chemin de données n’est pas vérifié sur {nodes} : version plus ancienne, sonde sans résultat ou aucun pair qui sonde.',
+      'Le chemin de données n’est pas vérifié sur {nodes} : sonde sans résultat ou aucun pair qui sonde.',
     'cluster.certificateEarly': 'Le certificat de {node} n’est pas encore valide.',
     'usage.unknown':
       'Le CPU, la mémoire et le disque ne sont pas vérifiés sur {nodes} : aucune mesure récente.',
@@ -46,14 +46,14 @@ export const healthFr = {
     'service.excludedNode':
       'Corrigez le nœud ou les contraintes de {self}, ou rendez un autre nœud éligible. Déplacez les volumes locaux avec leurs tâches. Pour arrêter les tâches, drainez le nœud.',
     'check.failed': 'Signalez ce bug. Aucune alerte n’est résolue tant qu’il persiste.',
-    'cluster.notLeader': 'Mettez à niveau tous les managers, ou réessayez.',
-    'cluster.unprobed': 'Attendez la prochaine sonde, ou mettez ces nœuds à niveau.',
+    'cluster.notLeader': 'Réessayez.',
+    'cluster.unprobed': 'Attendez la prochaine sonde.',
     'cluster.certificateEarly': 'Vérifiez les horloges des managers et de ce nœud.',
     'usage.unknown': 'Attendez la prochaine mesure. Si aucune n’arrive, vérifiez ces nœuds.',
     'manager.two': 'Ajoutez un troisième manager, ou rétrogradez-en un.',
     'manager.even': 'Ajoutez un manager, ou rétrogradez-en un.',
     'manager.many': 'Rétrogradez-en certains. Trois ou cinq suffisent pour tout cluster.',
-    'manager.unchecked': 'Si cela dure, mettez le manager à niveau ou lisez son journal.',
+    'manager.unchecked': 'Si cela dure, lisez le journal du manager.',
     'manager.leftBehind':
       'Il est rétrogradé dès qu’il joint les autres managers. Sinon, exécutez-y swarm leave --force et rejoignez le cluster.',
     'manager.diskFull': 'Libérez-y de l’espace disque.',

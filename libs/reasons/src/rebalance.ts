@@ -37,10 +37,7 @@ const REASONS: Readonly<Record<string, Readonly<Record<Language, string>>>> = {
     'la tâche ne s’exécute pas ou est en cours de remplacement',
   ),
   nodeInactive: text('its node is not ready and active', 'son nœud n’est pas prêt et actif'),
-  nodeOutdated: text(
-    'its node needs a newer version of Skep',
-    'son nœud nécessite une version plus récente de Skep',
-  ),
+
   earlierFailure: text('another move of the service failed', 'un autre déplacement du service a échoué'),
   targetUnavailable: text(
     'the new node cannot run the task',

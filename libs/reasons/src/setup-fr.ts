@@ -18,22 +18,9 @@ export const setupFr = {
     'host.network': 'Problème réseau : {problem}',
     'setting.masking':
       'Les rôles viewer et operator peuvent lire l’environnement, les commandes et les configs.',
-    'setting.loopback': 'Le rôle deployer peut utiliser des serveurs Git et des registres en loopback.',
-    'setting.ipv6': 'Les ports publiés ne sont ouverts qu’en IPv4.',
     'setting.secondFactor': 'Un administrateur peut se connecter avec un simple mot de passe.',
     'setting.projectHostAccess':
       'Les déployeurs du projet par défaut peuvent atteindre tous les projets par les hôtes.',
-    'setting.nodeAddresses': 'Les nœuds acceptent les paquets VXLAN de toute adresse.',
-    'setting.historyRetention':
-      'Les événements sont conservés indéfiniment, donc la base d’historique ne cesse de grossir.',
-    'setting.portTakeover': 'Un service peut prendre le port d’un processus de l’hôte qui redémarre.',
-    'setting.systemReserved': 'Les tâches peuvent réserver tout le CPU et toute la mémoire d’un nœud.',
-    'setting.portReadiness': 'Une nouvelle tâche peut recevoir du trafic avant d’écouter.',
-    'setting.startFirst': 'Une mise à jour peut arrêter l’unique tâche d’un domaine avant son remplacement.',
-    'setting.pinDigests': 'Les réplicas d’un service peuvent exécuter des images différentes.',
-    'setting.logLimit': 'Les logs des conteneurs sont illimités et peuvent remplir le disque.',
-    'setting.networkVolumes':
-      'La seule tâche qui écrit sur un volume réseau ou de plugin est remplacée alors qu’elle tourne peut-être encore.',
     'service.optionIgnored': 'L’option {option} est ignorée : {problem}',
     'service.optionInvalid': 'L’option {option} est ignorée, car elle n’est pas valide.',
     'encryption.unavailable': '{node} ne peut pas rejoindre les réseaux chiffrés : {cause}.',
@@ -62,7 +49,6 @@ export const setupFr = {
     'volume.failoverEnabled':
       'Le failover des volumes est activé. Si leur nœud tombe ou est drainé, ces services démarrent sans données : {names}.',
     'volume.noBackup': 'Aucune sauvegarde ne contient {names}.',
-    'volume.unchecked': 'Les volumes ne sont pas vérifiés sur {nodes} (version antérieure).',
     'dnsProgram.missing': '{program} n’est pas installé sur {node} ; {remedy}.',
     'dnsProgram.unchecked': '{program} n’a pas été vérifié sur {node} : {cause}',
     'dockerApi.unreachable': 'Le leader ne peut pas se connecter à l’API Docker de {node} : {cause}',
@@ -82,19 +68,8 @@ export const setupFr = {
     'host.certificate': 'Vérifiez l’horloge de cet hôte et celles des managers.',
     'host.network': 'Corrigez la cause sur cet hôte.',
     'setting.masking': 'Activez le masquage.',
-    'setting.loopback': 'Exigez pour cela la permission host.network.',
-    'setting.ipv6': 'Vérifiez vos règles de pare-feu IPv6, puis ouvrez aussi les ports en IPv6.',
     'setting.secondFactor': 'Exigez un second facteur.',
     'setting.projectHostAccess': 'Retirez leurs permissions sur les hôtes.',
-    'setting.nodeAddresses': 'N’acceptez que ceux des nœuds.',
-    'setting.historyRetention': 'Définissez une durée de rétention pour l’historique.',
-    'setting.portTakeover': 'Retardez la reprise des ports.',
-    'setting.systemReserved': 'Réservez-en une partie pour Skep.',
-    'setting.portReadiness': 'Faites attendre le trafic jusqu’à l’ouverture de son port.',
-    'setting.startFirst': 'Démarrez d’abord la nouvelle tâche.',
-    'setting.pinDigests': 'Épinglez chaque image à son digest.',
-    'setting.logLimit': 'Définissez une limite par défaut.',
-    'setting.networkVolumes': 'Faites attendre à la tâche le retour de son nœud.',
     'service.optionIgnored': 'Corrigez ou supprimez l’option.',
     'encryption.unavailable': 'Corrigez la cause sur {node}.',
     'encryption.partial': 'Recréez-les pour les chiffrer.',
@@ -120,7 +95,6 @@ export const setupFr = {
     'volume.failoverEnabled': 'Faites attendre aux tâches leurs données.',
     'volume.noBackup':
       'Planifiez des sauvegardes de ces données avec « swarm backup schedule », ou ajoutez-leur le label skep.disposable.',
-    'volume.unchecked': 'Mettez ces nœuds à niveau.',
     'dnsProgram.missing': 'Installez-le sur tous les managers, car chacun peut devenir leader.',
     'dnsProgram.unchecked': 'Vérifiez que {node} est connecté et à jour.',
     'dockerApi.unreachable':

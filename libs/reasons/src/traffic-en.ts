@@ -10,7 +10,6 @@ export const trafficEn = {
       '{self} never sleeps, because no service of its stack has both a domain and the label skep.sleep.',
     'service.sleep.tooLarge':
       '{self} never sleeps, because more than 100 services of its stack have the label skep.sleep.',
-    'service.sleep.oldProxy': '{self} stays awake, because a proxy node is too old to hold requests.',
   },
   next: {
     'service.staging': 'No action is needed.',
@@ -19,7 +18,6 @@ export const trafficEn = {
     'service.canaryUnproven': 'Check its results. Then wait for more traffic, promote it or roll back.',
     'service.sleep.noDomain': 'Set the label on the service that has the domain.',
     'service.sleep.tooLarge': 'Split the stack.',
-    'service.sleep.oldProxy': 'Upgrade all nodes.',
   },
   events: {
     'rollout.step': 'The canary of {name} gets {weight}% of the requests.',

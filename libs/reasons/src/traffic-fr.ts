@@ -10,8 +10,6 @@ export const trafficFr = {
       '{self} ne se met jamais en veille, car aucun service de sa stack n’a à la fois un domaine et le label skep.sleep.',
     'service.sleep.tooLarge':
       '{self} ne se met jamais en veille, car plus de 100 services de sa stack ont le label skep.sleep.',
-    'service.sleep.oldProxy':
-      '{self} reste actif, car un nœud proxy est trop ancien pour retenir les requêtes.',
   },
   next: {
     'service.staging': 'Aucune action n’est nécessaire.',
@@ -21,7 +19,6 @@ export const trafficFr = {
       'Vérifiez ses résultats. Attendez ensuite plus de trafic, promouvez-le ou lancez un rollback.',
     'service.sleep.noDomain': 'Posez le label sur le service qui porte le domaine.',
     'service.sleep.tooLarge': 'Scindez la stack.',
-    'service.sleep.oldProxy': 'Mettez à niveau tous les nœuds.',
   },
   events: {
     'rollout.step': 'Le canary de {name} reçoit {weight} % des requêtes.',

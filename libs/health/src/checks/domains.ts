@@ -16,8 +16,6 @@ const RATINGS: Readonly<Record<string, Rating>> = {
   'domain.unverified': { severity: 'unknown' },
   'domain.incoming': { severity: 'info' },
   'domain.maintenance': { severity: 'info' },
-  'domain.optionsIgnored': { severity: 'warning' },
-  'proxy.outdated': { severity: 'warning' },
 };
 
 export function* checkDomains(state: ClusterState): Steps<CheckResult> {
@@ -78,7 +76,7 @@ function rate(
 /** The check of the nodes reports the other problems of proxies. */
 function proxyFindings({ tx, nodes }: ClusterState, domains: readonly DomainState[]): Finding[] {
   const reason = proxyReasons(nodes, proxySettingsOf(tx.cluster())).find(
-    ({ code }) => code === 'proxy.noNodes' || code === 'proxy.outdated',
+    ({ code }) => code === 'proxy.noNodes',
   );
   return reason === undefined
     ? []

@@ -1,6 +1,5 @@
-import { supports, type Cluster, type Service } from '@skep/model';
+import type { Cluster, Service } from '@skep/model';
 import { ignoredOptions } from '@skep/model/ignored-options';
-import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 import { deferredDefaultsOf } from '@skep/orchestrator/control/deferred-defaults';
 import { isSecondFactorRequired } from '@skep/orchestrator/control/second-factor';
 import { hasProjects, type ReadTx } from '@skep/store';
@@ -12,44 +11,15 @@ import { clusterHint } from './cluster-hint.ts';
 
 type Applies = (cluster: Cluster, tx: ReadTx) => boolean;
 
-/** The hint ends when an administrator chooses any value. */
-function isUnset(setting: keyof Cluster): Applies {
-  return (cluster) => cluster[setting] === undefined;
-}
-
-const RESERVE_FLAGS =
-  `--system-reserved-cpu ${String(DEFAULT_SYSTEM_RESERVED.nanoCpus / 1e9)} ` +
-  `--system-reserved-memory ${String(DEFAULT_SYSTEM_RESERVED.memoryBytes / 1024 ** 2)}m`;
-
-/** The defaults of a new cluster that an upgrade does not enable, with the flags of `swarm update` that do. */
+/** Recommended settings, with the flags of `swarm update` that enable them. */
 const RECOMMENDED: readonly (readonly [code: string, flags: string, applies: Applies])[] = [
-  ['setting.masking', '--mask-sensitive-values=true', (cluster) => cluster.maskSensitiveValues !== true],
-  ['setting.loopback', '--restrict-loopback=true', isLoopbackOpen],
+  ['setting.masking', '--mask-sensitive-values=true', (cluster) => !cluster.maskSensitiveValues],
   ['setting.secondFactor', '--require-second-factor admins', hasAdminWithoutFactor],
   ['setting.projectHostAccess', '--deployer-permissions none', hasHostAccessToProjects],
-  ['setting.ipv6', '--publish-ipv6=true', isUnset('publishIpv6')],
-  ['setting.nodeAddresses', '--strict-node-addresses=true', isUnset('strictNodeAddresses')],
-  ['setting.portTakeover', '--port-takeover-delay 2m', isUnset('portTakeoverDelayMs')],
-  ['setting.systemReserved', RESERVE_FLAGS, isUnset('systemReserved')],
-  ['setting.portReadiness', '--port-readiness=true', isUnset('portReadiness')],
-  ['setting.startFirst', '--start-first=true', isUnset('startFirst')],
-  ['setting.pinDigests', '--pin-digests=true', isUnset('pinDigests')],
-  ['setting.historyRetention', '--history-retention 90d', isUnset('historyRetentionMs')],
-  ['setting.logLimit', '--log-opt max-size=20m --log-opt max-file=5', lacksLogLimit],
-  [
-    'setting.networkVolumes',
-    '--network-volume-failover=false',
-    ({ failover }) => failover?.networkVolumes === undefined,
-  ],
 ];
 
-function isLoopbackOpen({ restrictLoopback, deployerRights }: Cluster): boolean {
-  return restrictLoopback === undefined && deployerRights?.includes('host.network') === false;
-}
-
-/** A cluster without the setting lets deployers use most host features. */
 function hasHostAccessToProjects({ deployerRights }: Cluster, tx: ReadTx): boolean {
-  return hasProjects(tx) && deployerRights?.length !== 0;
+  return hasProjects(tx) && deployerRights.length > 0;
 }
 
 /** Every role can read findings, so the hint names no user. */
@@ -66,13 +36,6 @@ function hasAdminWithoutFactor({ requireSecondFactor }: Cluster, tx: ReadTx): bo
           user.secondFactor === undefined &&
           !isSecondFactorRequired(tx, user),
       )
-  );
-}
-
-function lacksLogLimit({ logDriver }: Cluster, tx: ReadTx): boolean {
-  return (
-    logDriver === undefined &&
-    tx.list('node').every((node) => node.manager === undefined || supports(node, 'logSettings'))
   );
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import {
-  MANAGER_LEVEL,
+  DEFAULT_CLUSTER_SETTINGS,
   WIREGUARD_LABEL,
   WIREGUARD_PROBLEM_LABEL,
   HOST_NETWORKS_LABEL,
@@ -36,6 +36,7 @@ function run(
   const { value } = new Store().plan(
     (tx) => {
       tx.create('cluster', {
+        ...DEFAULT_CLUSTER_SETTINGS,
         id: 'cluster',
         spec: defaultClusterSpec(),
         ca: { certificatePem: '', keyPem: '', fingerprint: '' },
@@ -92,33 +93,11 @@ function ingress(...subnets: string[]): Add {
 const DOWN = { status: { state: 'down', addr: '' } } as const;
 
 describe('settings', () => {
-  test.each<[string, Partial<Cluster>]>([
-    ['--mask-sensitive-values', { maskSensitiveValues: true }],
-    ['--restrict-loopback', { restrictLoopback: false }],
-    ['--restrict-loopback', { deployerRights: ['host.network'] }],
-    ['--publish-ipv6', { publishIpv6: false }],
-    ['--strict-node-addresses', { strictNodeAddresses: false }],
-    ['--port-takeover-delay', { portTakeoverDelayMs: 0 }],
-    ['--system-reserved-cpu', { systemReserved: { nanoCpus: 0, memoryBytes: 0 } }],
-    ['--port-readiness', { portReadiness: false }],
-    ['--start-first', { startFirst: false }],
-    ['--pin-digests', { pinDigests: false }],
-    ['--history-retention', { historyRetentionMs: 0 }],
-    ['--log-opt', { logDriver: { name: 'json-file' } }],
-    ['--network-volume-failover', { failover: { networkVolumes: true } }],
-  ])('the hint for %s ends with %j', (flag, choice) => {
-    const after = run(checkSettings, { deployerRights: [], ...choice });
-    const ended = run(checkSettings, { deployerRights: [] }).filter((line) => !after.includes(line));
-    expect(ended).toEqual(matching([new RegExp(`^info .*swarm update ${flag}`)]));
-  });
-
-  test.each([6, MANAGER_LEVEL])('a log limit needs managers that can store it (level %i)', (level) => {
-    const manager = node(
-      'h1',
-      {},
-      { manager: { raftId: 1, isLeader: true, addr: '', reachability: 'reachable', level } },
+  test('the default settings need no hint, and unmasked values get one', () => {
+    expect(run(checkSettings, {})).toEqual([]);
+    expect(run(checkSettings, { maskSensitiveValues: false })).toEqual(
+      matching([/^info .*swarm update --mask-sensitive-values/]),
     );
-    expect(run(checkSettings, {}, manager).join().includes('--log-opt')).toBe(level > 6);
   });
 
   test.each<[Partial<Cluster>, Partial<User>, boolean]>([
@@ -144,7 +123,9 @@ describe('settings', () => {
   test('names an ignored option, without a masked value', () => {
     const logDriver = { name: 'json-file', options: { compress: 'hunter2' } };
     const db = service({ task: { container: { image: 'db' }, logDriver } });
-    expect(run(checkSettings, {}, db).at(-1)).toMatch(/compress is ignored.*use true or false/);
+    expect(run(checkSettings, { maskSensitiveValues: false }, db).at(-1)).toMatch(
+      /compress is ignored.*use true or false/,
+    );
     expect(run(checkSettings, { maskSensitiveValues: true }, db).at(-1)).toMatch(
       /compress is ignored(?!.*hunter2)/,
     );
@@ -236,7 +217,6 @@ describe('volumes', () => {
     ['a lost node without a backup', [copy('lost', 1)], [/^error .*no known backup/]],
     ['a missing disk', [backup, copy('h1', 1, absent), stale], [/^error .*Mount its disk/]],
     ['a missing disk that no service uses', [copy('h1', undefined, absent)], [/^info .*Mount its disk/]],
-    ['an older node', [node('old', {})], [/^unknown .*not checked on old/]],
   ])('%s', (_title, objects, expected) => {
     expect(run(checkVolumes, { volumeFailover: false }, service({}), ...nodes, ...objects)).toEqual(
       matching(expected),
@@ -255,7 +235,8 @@ describe('volumes', () => {
   });
 
   test('failover puts only replicated services at risk', () => {
-    const check = (...objects: Add[]) => run(checkVolumes, {}, backup, ...nodes, ...objects);
+    const check = (...objects: Add[]) =>
+      run(checkVolumes, { volumeFailover: true }, backup, ...nodes, ...objects);
     expect(check(service({}), copy('h1', 1))).toEqual(matching([/db would start.*--volume-failover=false/]));
     expect(check(service({ mode: { type: 'global' } }), copy('h1', 0))).toEqual([]);
   });

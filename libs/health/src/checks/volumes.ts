@@ -1,7 +1,6 @@
 import {
   isDataDirectory,
   isNodeLocal,
-  supports,
   type Service,
   type Subject,
   type Volume,
@@ -17,7 +16,7 @@ import {
   recordedBackups,
   setOf,
 } from '@skep/orchestrator';
-import { formatNames, formatNodeNames, isPromotable, stackOf } from '@skep/reasons';
+import { formatNames, isPromotable, stackOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';
@@ -47,7 +46,7 @@ const isReplicated = ({ set }: Copy): boolean => (set?.standbysWanted ?? 0) > 0;
 
 const hasStandby = ({ set }: Copy): boolean => set?.standbys.some(isPromotable) === true;
 
-/** An older node examines a directory only before its first use. */
+/** Until a directory has a lineage, its last report can predate its first use. */
 const mayHaveData = ({ name, observed, users = [] }: Copy): boolean =>
   observed?.hasData !== false ||
   (observed.lineage === undefined && isDataDirectory(name) && users.length > 0);
@@ -89,7 +88,6 @@ export function checkVolumes({ tx, nowMs }: Pick<ClusterState, 'tx' | 'nowMs'>):
       bound.filter(({ isLost }) => !isLost),
       nowMs,
     ),
-    ...uncheckedNodes(tx),
   ];
   return { checked: bound.length, findings };
 }
@@ -186,13 +184,4 @@ function unprotectedData(index: VolumeIndex, bound: readonly Copy[], nowMs: numb
     ),
     ...report('volume.noBackupReplicated', unsaved.filter(isReplicated)),
   ];
-}
-
-function uncheckedNodes(tx: ReadTx): Finding[] {
-  const older = tx
-    .list('node')
-    .filter(({ description }) => description && !supports({ description }, 'volumeInventory'));
-  return older.length === 0
-    ? []
-    : [{ ...clusterHint('volume.unchecked', { nodes: formatNodeNames(older) }), severity: 'unknown' }];
 }

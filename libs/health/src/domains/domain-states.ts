@@ -62,7 +62,7 @@ function* evaluate({ tx, usage, nowMs }: DomainInputs): Steps<DomainState[]> {
     yield* mapInSteps(owners, ITEMS_PER_STEP, (owner) => [owner, countTargets(tx, owner)] as const),
   );
   const claims = domainClaimsOf(owners);
-  const middlewareReasons = middlewareFinder(tx, claims, targetCounts);
+  const middlewareReasons = middlewareFinder(claims, targetCounts);
   return yield* mapInSteps(claims, ITEMS_PER_STEP, (claim): DomainState => {
     const { host, owner, route } = claim;
     const routeId = routeIdOf(owner.id, route.name);

@@ -1,33 +1,16 @@
-import {
-  authServicesOf,
-  formatDomain,
-  hasMiddleware,
-  isProxyNode,
-  proxySettingsOf,
-  requiresMiddleware,
-  supports,
-  type DomainClaim,
-} from '@skep/model';
+import { authServicesOf, formatDomain, type DomainClaim } from '@skep/model';
 import type { StoredRouteOwner } from '@skep/orchestrator';
-import { nodeName, type Reason } from '@skep/reasons';
-import type { ReadTx } from '@skep/store';
+import type { Reason } from '@skep/reasons';
 
 type Claim = DomainClaim<StoredRouteOwner>;
 
-/** Returns a function that lists how maintenance, forward authentication and older nodes affect a domain. */
+/** Returns a function that lists how maintenance and forward authentication affect a domain. */
 export function middlewareFinder(
-  tx: ReadTx,
   claims: readonly Claim[],
   targetCounts: ReadonlyMap<StoredRouteOwner, number>,
 ): (claim: Claim) => Reason[] {
   const authServices = authServicesOf(claims);
-  const settings = proxySettingsOf(tx.cluster());
-  const older = tx
-    .list('node')
-    .find(
-      (node) =>
-        isProxyNode(settings, node) && supports(node, 'ingressProxy') && !supports(node, 'routeMiddleware'),
-    );
+
   const authReasons = (domain: string, auth: string): Reason[] => {
     const owner = authServices.get(auth)?.owner;
     if (owner === undefined) {
@@ -38,7 +21,7 @@ export function middlewareFinder(
       : [];
   };
   return (claim) => {
-    const { owner, route, isRedirect, shadowedBy } = claim;
+    const { route, isRedirect, shadowedBy } = claim;
     if (isRedirect || shadowedBy !== undefined) {
       return [];
     }
@@ -47,13 +30,7 @@ export function middlewareFinder(
     if (route.maintenance === true) {
       reasons.push({ code: 'domain.maintenance', params: { domain } });
     }
-    const isClosed = requiresMiddleware(route, owner.routes);
-    if (older !== undefined && (isClosed || hasMiddleware(route))) {
-      reasons.push({
-        code: isClosed ? 'domain.closedOnNode' : 'domain.optionsIgnored',
-        params: { domain, node: nodeName(older) },
-      });
-    }
+
     return reasons;
   };
 }

@@ -1,8 +1,8 @@
-import { isProxyNode, supports, type Node, type ProxySettings } from '@skep/model';
+import { isProxyNode, type Node, type ProxySettings } from '@skep/model';
 import { nodeName, proxyReason, type Reason } from '@skep/reasons';
 
 export interface ProxyState {
-  readonly state: 'running' | 'failed' | 'unreachable' | 'outdated' | 'excluded' | 'idle';
+  readonly state: 'running' | 'failed' | 'unreachable' | 'excluded' | 'idle';
   readonly reason?: Reason;
 }
 
@@ -15,9 +15,7 @@ export function proxyStateOf(node: Node, settings: ProxySettings): ProxyState {
   if (node.status.state !== 'ready') {
     return { state: 'unreachable', reason: { code: 'proxy.unreachable', params } };
   }
-  if (!supports(node, 'ingressProxy')) {
-    return { state: 'outdated', reason: { code: 'proxy.outdated', params } };
-  }
+
   const reason = proxyReason(node);
   return reason === undefined ? { state: 'running' } : { state: 'failed', reason };
 }

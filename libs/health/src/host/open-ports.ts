@@ -39,7 +39,7 @@ export function isExposed(node: Node, address: string | undefined): boolean {
 export function openPorts(node: Node, settings: PortSettings): Reason[] {
   const { cluster, dockerPort } = settings;
   const isManager = node.manager !== undefined;
-  const isFiltered = cluster.strictNodeAddresses === true && interfaceAddressesOf(node) !== undefined;
+  const isFiltered = cluster.strictNodeAddresses && interfaceAddressesOf(node) !== undefined;
   const isInUse: Readonly<Record<string, boolean>> = {
     manager: isManager,
     api: isManager,

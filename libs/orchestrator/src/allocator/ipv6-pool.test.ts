@@ -3,14 +3,11 @@ import { beforeEach, expect, test } from 'vitest';
 import {
   HOST_NETWORKS_LABEL,
   IPV6_DISABLED_LABEL,
-  SESSION_LEVEL_LABEL,
-  levelOf,
   type IpamConfig,
   type Network,
   type NetworkSpec,
 } from '@skep/model';
 
-import { setAttachments } from '../control/attachment.ts';
 import { createNetwork } from '../control/network.ts';
 import { createService } from '../control/service.ts';
 import { fitsOf } from '../placement/fit.ts';
@@ -88,11 +85,9 @@ test.each<[string, Partial<NetworkSpec>]>([
   );
 });
 
-test('only current nodes with IPv6 fit a task that needs it', () => {
-  const current = { [SESSION_LEVEL_LABEL]: String(levelOf('ipv6')) };
-  addNode('n1', current);
-  addNode('n2', { ...current, [IPV6_DISABLED_LABEL]: 'true' });
-  addNode('n3', { [SESSION_LEVEL_LABEL]: '8' });
+test('only nodes with IPv6 fit a task that needs it', () => {
+  addNode('n1', {});
+  addNode('n2', { [IPV6_DISABLED_LABEL]: 'true' });
   create('dual');
   create('plain', { ipv6: false });
   const reasons = (name: string, more: Parameters<typeof aSpec>[1]): string[] => {
@@ -102,18 +97,7 @@ test('only current nodes with IPv6 fit a task that needs it', () => {
   };
   const on = (target: string) => ({ task: { container: { image: 'app' }, networks: [{ target }] } });
   const port = { protocol: 'tcp', targetPort: 80, publishMode: 'host', hostIp: '::1' } as const;
-  expect(reasons('a', on('plain'))).toEqual(['', '', '']);
-  expect(reasons('b', on('dual'))).toEqual(['', 'sched.ipv6', 'sched.version']);
-  expect(reasons('c', { endpoint: { ports: [port] } })).toEqual(['', 'sched.ipv6', 'sched.version']);
-});
-
-test('an older node cannot attach a container to a dual-stack network', () => {
-  addNode('n1', { [SESSION_LEVEL_LABEL]: '8' });
-  create('dual', { attachable: true });
-  const containers = [
-    { containerId: 'c', name: 'c', isRunning: true, networks: [{ network: 'dual', aliases: [] }] },
-  ];
-  const env = { newId: () => 'a', allocator: new AddressAllocator() };
-  const { results } = store.run((tx) => setAttachments(tx, { nodeId: 'n1', containers }, env));
-  expect(results).toMatchObject([{ error: { code: 'failed_precondition' } }]);
+  expect(reasons('a', on('plain'))).toEqual(['', '']);
+  expect(reasons('b', on('dual'))).toEqual(['', 'sched.ipv6']);
+  expect(reasons('c', { endpoint: { ports: [port] } })).toEqual(['', 'sched.ipv6']);
 });

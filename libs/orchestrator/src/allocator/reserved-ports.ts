@@ -1,5 +1,5 @@
-import { parseHostPort, memoizeByObject } from '@skep/kernel';
-import { IMAGE_PORT_LABEL, dockerPortOf, type Node } from '@skep/model';
+import { memoizeByObject } from '@skep/kernel';
+import { dockerPortOf, type Node } from '@skep/model';
 import {
   NODE_PORTS_LABEL,
   clusterReservedPorts,
@@ -25,25 +25,8 @@ export function knownReservations(tx: ReadTx): KnownReservation[] {
 }
 
 const reservationsOn = memoizeByObject((node: Node): readonly KnownReservation[] =>
-  portsOf(node).map((port) => ({ ...port, node })),
+  parseNodePorts(node.description?.engine.labels?.[NODE_PORTS_LABEL] ?? '').map((port) => ({
+    ...port,
+    node,
+  })),
 );
-
-/** Nodes up to 0.3.0 do not report their ports. Some follow from their other fields. */
-function portsOf({ description, manager }: Node): ReservedPort[] {
-  const labels = description?.engine.labels ?? {};
-  const reported = labels[NODE_PORTS_LABEL];
-  if (reported !== undefined) {
-    return parseNodePorts(reported);
-  }
-  const derived = [
-    ['manager', portOf(manager?.addr)],
-    ['api', portOf(manager?.apiUrl?.replace(/^https?:\/\//, ''))],
-    ['image', Number(labels[IMAGE_PORT_LABEL])],
-  ] as const;
-  return derived.flatMap(([purpose, port = 0]) => (port > 0 ? [reservedPort(purpose, 'tcp', port)] : []));
-}
-
-function portOf(address = ''): number | undefined {
-  const parsed = parseHostPort(address);
-  return parsed.ok ? parsed.value.port : undefined;
-}

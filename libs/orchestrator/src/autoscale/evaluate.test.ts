@@ -1,12 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  type AutoscaleStatus,
-  type Service,
-  type TaskSpec,
-} from '@skep/model';
+import type { AutoscaleStatus, Service, TaskSpec } from '@skep/model';
 
 import { applyAutoscale } from '../control/autoscale.ts';
 import { createService, scaleService, updateService } from '../control/service.ts';
@@ -37,9 +31,7 @@ class Fixture {
   ) {
     const { cluster } = this;
     for (const id of ['a', 'b']) {
-      const { description } = cluster.addNode(id);
-      const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-      cluster.run((tx) => tx.patch('node', id, { description: { ...description!, engine } }));
+      cluster.addNode(id);
     }
     const spec = aSpec('web', {
       mode: { type: 'replicated', replicas },

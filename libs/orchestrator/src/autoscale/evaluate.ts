@@ -12,7 +12,6 @@ import type { AutoscalePolicy, AutoscaleTarget } from '@skep/model/autoscale-lab
 import type { ReadTx } from '@skep/store';
 
 import { activeStageOf } from '@skep/model/staged-update';
-import { canAutoscale } from '../nodes/manager-level.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
 import { replicaHeadroom } from '../quota/headroom.ts';
 import { autoscaleSettingOf, clampReplicas, replicasIn } from '../tasks/autoscale-policy.ts';
@@ -147,7 +146,7 @@ function holdOf(tx: ReadTx, service: Service, { serving }: Replicas): string | u
   if (isUpdatePaused(service) && lastGood === undefined) {
     return 'updatePaused';
   }
-  return canAutoscale(tx) ? undefined : 'unsupported';
+  return undefined;
 }
 
 /** An incomplete metric never scales down. */

@@ -5,7 +5,6 @@ import {
   proxySettingsOf,
   routeIdOf,
   routesOf,
-  supports,
   type Node,
   type Service,
   type Task,
@@ -191,7 +190,7 @@ function observeRequests(context: ObserveContext, service: Service, replicas: Re
   const silentNodeIds: string[] = [];
   let [total, measured] = [0, 0];
   for (const node of tx.list('node')) {
-    if (!isProxyNode(settings, node) || !supports(node, 'ingressProxy')) {
+    if (!isProxyNode(settings, node)) {
       continue;
     }
     const report = samples.requests(node.id, routeIds);

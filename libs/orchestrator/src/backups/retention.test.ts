@@ -137,7 +137,7 @@ describe('the newest good copy of a volume', () => {
     const volumes = [copy(0, 'a', 'x'), copy(1, 'a', 'x')];
     expect(remaining(volumes, { 1: damaged })).toEqual([0]);
     expect(remaining(volumes, { 0: damaged, 1: damaged })).toEqual([1]);
-    // Version 0.2.0 did not record which copy was damaged.
+    // The record does not say which copy was damaged.
     expect(remaining(volumes, { 1: { error: 'bad' } })).toEqual([0, 1]);
   });
 

@@ -17,7 +17,7 @@ export interface StoredImageCopy {
 
 export interface StoredVolumeCopy extends StoredImageCopy {
   readonly node: string;
-  /** Identifies the data across moves. Absent in the format of 0.2.0. */
+  /** Identifies the data across moves. Absent if the file has no lineage. */
   readonly dataId?: string | undefined;
   readonly clock?: DataClock | undefined;
   readonly stack?: string | undefined;
@@ -38,7 +38,7 @@ export interface DestinationContents {
   readonly backups: readonly string[];
   readonly volumes: readonly StoredVolumeCopy[];
   readonly images: readonly StoredImageCopy[];
-  /** By backup name. Versions up to 0.3.0 wrote none. */
+  /** By backup name. A backup may have none. */
   readonly statuses: ReadonlyMap<string, BackupStatus>;
 }
 

@@ -68,18 +68,6 @@ describe('the hosts that get a certificate', () => {
     store.run((tx) => uploadCertificate(tx, 'shop', bundleOf('*.shop.com')));
     expect(due()).toEqual([`${HOST} internal`, 'app.localhost internal', 'old.example.com acme']);
   });
-
-  test('wait until no manager is older', () => {
-    const node = store.addNode('old', { role: 'manager' });
-    store.run((tx) => tx.patch('node', node.id, { manager: { level: 6 } as never }));
-    deploy('web', HOST);
-    expect(due()).toEqual([]);
-    expect(store.errorOf((tx) => uploadCertificate(tx, 'shop', bundleOf(HOST)))).toContain(
-      'upgrade host-old',
-    );
-    store.run((tx) => tx.remove('node', node.id));
-    expect(due()).toEqual([`${HOST} acme`]);
-  });
 });
 
 describe('an upload that nears its expiry', () => {
@@ -270,13 +258,6 @@ describe('an automatic certificate', () => {
       'expired',
     ]);
   });
-});
-
-test('the API of a DNS provider requires current managers', () => {
-  const node = store.addNode('old', { role: 'manager' });
-  store.run((tx) => tx.patch('node', node.id, { manager: { level: 7 } as never }));
-  const dnsProvider = { type: 'api', name: 'route53', testDomain: HOST, secret: {} } as const;
-  expect(store.errorOf((tx) => updateCertificateSettings(tx, { dnsProvider }))).toContain('upgrade host-old');
 });
 
 test('resetting the directory also resets its CA file and its external account', () => {

@@ -2,7 +2,6 @@ import { defined } from '@skep/kernel';
 import type { Certificate } from '@skep/model';
 import type { PatchFields, ReadTx, WriteTx } from '@skep/store';
 
-import { canStoreCertificates } from '../nodes/manager-level.ts';
 import { certificateConfigOf, type EffectiveConfig } from './config.ts';
 import { automaticHostsOf, certificateIdOf, successionTimeOf, type AutomaticSource } from './demand.ts';
 import { heldPreviewOrders } from './preview-orders.ts';
@@ -69,7 +68,7 @@ export function planCertificates(tx: ReadTx, nowMs: number): CertificatePlan {
       due.push(certificate);
     }
   }
-  for (const [name, source] of hosts.size > 0 && canStoreCertificates(tx) ? hosts : []) {
+  for (const [name, source] of hosts) {
     changes.push({ op: 'create', id: certificateIdOf('automatic', name), name, issuer: issuerOf(source) });
   }
   due.sort((a, b) => attemptTimeOf(a, config) - attemptTimeOf(b, config) || (a.name < b.name ? -1 : 1));

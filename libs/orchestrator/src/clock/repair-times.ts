@@ -2,7 +2,6 @@ import { isFromFuture } from '@skep/kernel';
 import { slotOrNodeOf, type Task } from '@skep/model';
 import { KINDS, type Kind, type ObjectOf, type ReadTx, type TimeChange, type WriteTx } from '@skep/store';
 
-import { canRepairTimes } from '../nodes/manager-level.ts';
 import { DEADLINES, EVENT_TIMES } from './stored-times.ts';
 
 /** Events of up to this age can move back too, so that they stay before the corrected ones. */
@@ -38,7 +37,7 @@ export function repairFutureTimes(tx: WriteTx): number {
  */
 export function keepSlotOrder(tx: WriteTx, position: Pick<Task, 'serviceId' | 'slot' | 'nodeId'>): void {
   const tasks = tx.tasksBySlot(position.serviceId, slotOrNodeOf(position));
-  if (tasks.some(({ createdAtMs }) => createdAtMs > tx.nowMs) && canRepairTimes(tx)) {
+  if (tasks.some(({ createdAtMs }) => createdAtMs > tx.nowMs)) {
     moveIntoPast(
       tx,
       tasks.map((object) => ({

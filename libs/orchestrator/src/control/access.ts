@@ -2,7 +2,6 @@ import { SwarmError, defined } from '@skep/kernel';
 import { isLoginToken, type ApiToken, type Session, type User, type UserRole } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
 import { notFound, resolveUser } from './resolve.ts';
 
@@ -13,7 +12,6 @@ export type CreateUserInput = Pick<
 
 /** @throws SwarmError `name_conflict`. */
 export function createUser(tx: WriteTx, input: CreateUserInput, env: ControlEnv): User {
-  assertMemberSupport(tx, input);
   return tx.create('user', { id: env.newId(), ...input, ...enrollmentPeriodOf(tx, input) });
 }
 
@@ -25,13 +23,6 @@ export function enrollmentPeriodOf(
   { role }: Pick<User, 'role'>,
 ): Pick<User, 'mayEnrollUntilMs'> {
   return role === 'admin' ? { mayEnrollUntilMs: nowMs + ENROLLMENT_PERIOD_MS } : {};
-}
-
-/** An older manager would treat the user as a viewer of the default project. */
-function assertMemberSupport(tx: ReadTx, { isProjectMember }: Pick<User, 'isProjectMember'>): void {
-  if (isProjectMember === true) {
-    assertManagersSupport(tx, 'projects', 'users without a cluster role');
-  }
 }
 
 export interface UpdateUserInput {
@@ -65,7 +56,7 @@ export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
   const revokesAccess = input.passwordHash !== undefined || input.disabled === true;
   const isProjectMember = (input.role === undefined ? user : input).isProjectMember;
   const next = defined<User>({ ...(revokesAccess ? withoutLink : user), ...changes, isProjectMember });
-  assertMemberSupport(tx, input);
+
   assertNotLastAdmin(tx, user, next);
   const enrollment = input.passwordHash === undefined ? {} : enrollmentPeriodOf(tx, next);
   const updated = tx.update('user', { ...next, ...enrollment });
@@ -196,12 +187,6 @@ export function ownerNameOf(tx: ReadTx, { ownerId }: ApiToken): string {
 export function createApiToken(tx: WriteTx, input: CreateApiTokenInput, env: ControlEnv): ApiToken {
   if (input.expiresAtMs <= tx.nowMs) {
     throw new SwarmError('invalid_argument', 'the expiry of the token must be in the future');
-  }
-  if (input.limit !== undefined) {
-    assertManagersSupport(tx, 'projects', 'tokens that are limited to a project or stack');
-  }
-  if (input.role === 'metrics') {
-    assertManagersSupport(tx, 'masking', 'tokens with the metrics role');
   }
   const id = env.newId();
   if (input.ownerId === undefined && tx.list('apiToken').some((token) => isLocalNamed(token, input.name))) {

@@ -114,20 +114,3 @@ test("removing a node releases its containers' addresses", () => {
   expect(fixture.view.list('attachment')).toEqual([]);
   expect(findAddressLeak(fixture.view)).toBeUndefined();
 });
-
-test('rejects attachments while a manager is too old to store them', () => {
-  const fixture = new AttachmentFixture();
-  fixture.addNode('old');
-  const manager = {
-    raftId: 2,
-    addr: '10.1.0.2:2377',
-    isLeader: false,
-    reachability: 'reachable',
-    level: 5,
-  } as const;
-  fixture.run((tx) => tx.patch('node', 'old', { manager }));
-  expect(fixture.report('n1', aContainer('web'))).toEqual([
-    'failed_precondition: standalone containers on overlay networks require a newer version of Skep on all managers: upgrade host-old, then try again',
-  ]);
-  expect(fixture.view.list('attachment')).toEqual([]);
-});

@@ -3,7 +3,6 @@ import {
   encryptionProblemOf,
   isEncryptedNetwork,
   staticAddressProblem,
-  supports,
   type Attachment,
   type Network,
   type NetworkAttachment,
@@ -11,7 +10,6 @@ import {
 import { addressOf, attachmentsOn, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { AddressAllocator } from '../allocator/ipam.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
 import type { ControlEnv } from './env.ts';
 import { resolveNetwork } from './resolve.ts';
@@ -161,13 +159,7 @@ function addressFor(
   if (attachable !== true) {
     throw new SwarmError('permission_denied', `network ${name} not manually attachable`);
   }
-  assertManagersSupport(tx, 'attachments', 'standalone containers on overlay networks');
-  if (network.spec.ipv6 === true && !supports(tx.get('node', context.nodeId), 'ipv6')) {
-    throw new SwarmError(
-      'failed_precondition',
-      `network ${name} has IPv6, which requires a newer version of Skep; upgrade this node`,
-    );
-  }
+
   const problem = isEncryptedNetwork(network.spec.driverOpts)
     ? encryptionProblemOf(tx.get('node', context.nodeId))
     : undefined;

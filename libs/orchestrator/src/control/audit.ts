@@ -7,12 +7,8 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport, managersWithout } from '../nodes/manager-level.ts';
 import { requireCluster } from './cluster.ts';
 import { changedFromOf } from './env.ts';
-
-/** Whether all managers keep the hash chain, and accept the credential in a forwarded request. */
-export const canExtendAudit = (tx: ReadTx): boolean => managersWithout(tx, 'auditLog').length === 0;
 
 export const auditDestinationsOf = (tx: ReadTx): readonly AuditDestination[] =>
   tx.cluster()?.audit?.destinations ?? [];
@@ -31,7 +27,6 @@ export function requireAuditDestination(tx: ReadTx, name: string): AuditDestinat
 
 /** Without `retentionDays`, entries are kept forever. */
 export function setAuditRetention(tx: WriteTx, retentionDays: number | undefined): void {
-  assertManagersSupport(tx, 'auditLog', 'audit log settings');
   const { audit } = requireCluster(tx);
   const expiredBeforeMs = expiredBeforeMsOf(audit, tx.nowMs);
   store(tx, defined({ destinations: audit?.destinations, retentionDays, expiredBeforeMs }));
@@ -39,7 +34,6 @@ export function setAuditRetention(tx: WriteTx, retentionDays: number | undefined
 
 /** A destination that replaces one of the same name continues from its position. */
 export function setAuditDestination(tx: WriteTx, wanted: AuditDestination): AuditDestination {
-  assertManagersSupport(tx, 'auditLog', 'audit destinations');
   const all = auditDestinationsOf(tx);
   const previous = all.find(({ name }) => name === wanted.name);
   if (previous === undefined && all.length >= AUDIT_DESTINATIONS_MAX) {
@@ -70,3 +64,6 @@ function store(tx: WriteTx, audit: AuditSettings): void {
   const cluster = requireCluster(tx);
   tx.update('cluster', { ...cluster, audit, changedFrom: changedFromOf(cluster) });
 }
+
+/** @deprecated */
+export const canExtendAudit = (_tx: unknown): boolean => true;

@@ -143,17 +143,10 @@ describe('validation', () => {
     expect(errorOf(spec)).toMatch(/has no effect on a container/);
   });
 
-  test('accepts invalid labels that an older version stored', () => {
+  test('accepts invalid labels that are stored', () => {
     const labels = { 'skep.autoscale.max': 'many' };
     const { id } = create(file('app:1', 1, {}));
     store.run((tx) => tx.patch('service', id, { spec: file('app:1', 1, labels) }));
     expect(replicasIn(update(file('app:2', 3, labels)).spec)).toBe(3);
-  });
-
-  test('requires current managers', () => {
-    const { id } = store.addNode('old', { role: 'manager' });
-    const manager = { raftId: 2, addr: '', reachability: 'reachable', isLeader: false, level: 6 } as const;
-    store.run((tx) => tx.patch('node', id, { manager }));
-    expect(errorOf(file())).toMatch(/^failed_precondition: .*upgrade host-old/);
   });
 });

@@ -1,8 +1,7 @@
 import { isDeepEqual } from '@skep/kernel';
 import type { AutoscaleDecision, Service, ServiceSpec } from '@skep/model';
-import type { ReadTx, WriteTx } from '@skep/store';
+import type { WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import {
   autoscalePolicyOf,
   autoscaleSettingOf,
@@ -14,18 +13,17 @@ import {
 import { changedFromOf, invalidField } from './env.ts';
 
 /**
- * Validates the autoscaling labels. A problem that `before` already has passes, because older versions accepted any label.
- * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
+ * Validates the autoscaling labels. A problem that `before` already has passes; see `assertRules`.
+ * @throws SwarmError `invalid_argument`.
  */
-export function assertAutoscale(tx: ReadTx, spec: ServiceSpec, before: ServiceSpec | undefined): void {
+export function assertAutoscale(spec: ServiceSpec, before: ServiceSpec | undefined): void {
   const setting = autoscaleSettingOf(spec);
-  if (setting.type === 'off' || (before !== undefined && isDeepEqual(setting, autoscaleSettingOf(before)))) {
-    return;
-  }
-  if (setting.type === 'invalid') {
+  if (
+    setting.type === 'invalid' &&
+    (before === undefined || !isDeepEqual(setting, autoscaleSettingOf(before)))
+  ) {
     throw invalidField(`labels.${setting.label}`, `label ${setting.label}: ${setting.reason}`);
   }
-  assertManagersSupport(tx, 'autoscaling', 'autoscaled services');
 }
 
 /**

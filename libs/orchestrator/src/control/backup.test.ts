@@ -23,21 +23,6 @@ test('stores a single schedule, which keeps its passphrase until a new one is se
   expect(store.errorOf(removeBackupPlan)).toMatch(/^not_found/);
 });
 
-test('rejects a schedule while a manager is too old, and names that manager', () => {
-  const store = new TestStore();
-  store.run((tx) =>
-    tx.create('node', {
-      id: 'n1',
-      spec: { name: 'old-one', role: 'manager', availability: 'active' },
-      status: { state: 'ready', addr: '10.1.0.1' },
-      manager: { raftId: 1, addr: '10.1.0.1:2377', reachability: 'reachable', isLeader: false, level: 1 },
-    }),
-  );
-  expect(store.errorOf((tx) => setBackupPlan(tx, { ...plan, passphrase }, store))).toMatch(
-    /^failed_precondition: scheduled backups require a newer version of Skep on all managers: upgrade old-one/,
-  );
-});
-
 test('keeps the last failure and a failure count until a new backup succeeds', () => {
   const store = new TestStore();
   const good = (name: string, endedAtMs: number) =>

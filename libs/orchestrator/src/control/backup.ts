@@ -16,7 +16,6 @@ import {
   type BackupSchedule,
   type BackupScope,
 } from '../backups/schedules.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { invalidField, type ControlEnv } from './env.ts';
 
 /** Maximum number of records. The oldest are deleted first; their files remain. */
@@ -33,16 +32,9 @@ export type BackupPlanInput = Pick<BackupPlan, 'place' | 'timing' | 'keep' | 'vo
 /**
  * Creates or replaces the backup schedule. The schedules of stacks remain. So does the secondary destination, unless it
  * becomes the primary one.
- * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
+ * @throws SwarmError `invalid_argument`.
  */
 export function setBackupPlan(tx: WriteTx, input: BackupPlanInput, env: ControlEnv): BackupPlan {
-  assertManagersSupport(tx, 'scheduledBackups', 'scheduled backups');
-  if (input.images === true) {
-    assertManagersSupport(tx, 'imageBackups', 'images in backups');
-  }
-  if (typeof input.drillIntervalMs === 'number') {
-    assertDrillsSupported(tx);
-  }
   const [previous] = tx.list('backupPlan');
   const passphrase = input.passphrase ?? previous?.passphrase;
   if (passphrase === undefined) {
@@ -119,14 +111,10 @@ export function requireBackupPlan(tx: ReadTx): BackupPlan {
   return plan;
 }
 
-/** @throws SwarmError `invalid_argument`, `not_found`, or `failed_precondition` while a manager is too old. */
+/** @throws SwarmError `invalid_argument`, `not_found`. */
 export function assertBackupScope(tx: ReadTx, { stack, onlyVolumes }: BackupScope): void {
   if (stack !== undefined && onlyVolumes !== undefined) {
     throw invalidField('volumes', 'cannot be combined with a stack');
-  }
-  if ((stack ?? onlyVolumes) !== undefined) {
-    // An older leader would count them as backups of the cluster, and expire those instead.
-    assertManagersSupport(tx, 'backupScopes', 'backups of a stack or of single volumes');
   }
   if (stack !== undefined && !stackExists(tx, stack)) {
     throw new SwarmError('not_found', `stack ${stack} not found; list stacks with "swarm stack ls"`);
@@ -167,7 +155,6 @@ export function removeStackBackupPlan(tx: WriteTx, stack: string): BackupPlan {
 /** @throws SwarmError `invalid_argument`, `failed_precondition`. */
 export function setSecondaryDestination(tx: WriteTx, secondary: BackupDestinationSpec): BackupPlan {
   const { id, place } = requireBackupPlan(tx);
-  assertManagersSupport(tx, 'backupScopes', 'secondary backup destinations');
   if (isSameDestination(place, secondary)) {
     throw invalidField(
       'destination',
@@ -184,11 +171,6 @@ export function removeSecondaryDestination(tx: WriteTx): BackupPlan {
     throw new SwarmError('not_found', 'there is no secondary backup destination');
   }
   return tx.patch('backupPlan', id, { secondary: undefined });
-}
-
-/** @throws SwarmError `failed_precondition` while a manager is too old. */
-export function assertDrillsSupported(tx: ReadTx): void {
-  assertManagersSupport(tx, 'backupScopes', 'backup drills');
 }
 
 /** Stores the result of a drill in the schedule of this scope, if there is one. */
@@ -220,9 +202,8 @@ function clearPlans(tx: WriteTx): void {
 }
 
 /**
- * Records the outcome of a backup. Always recreates the record, because older managers skip these objects and so no
- * entry may depend on one. Keeps only the last failure of each scope and destination, with the number of failures since
- * its last successful backup.
+ * Records the outcome of a backup. Keeps only the last failure of each scope and destination, with the number of
+ * failures since its last successful backup.
  */
 export function recordBackup(tx: WriteTx, result: BackupResult, env: ControlEnv): BackupRecord {
   const records = tx.list('backup');
@@ -302,3 +283,6 @@ export function updateBackupRecords(tx: WriteTx, changes: BackupRecordChanges, e
     tx.create('backup', defined({ ...result, id: env.newId() }));
   }
 }
+
+/** @deprecated */
+export const assertDrillsSupported = (_tx: unknown): void => undefined;

@@ -1,4 +1,4 @@
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type ClusterCa } from '@skep/model';
+import type { ClusterCa } from '@skep/model';
 import { describe, expect, test } from 'vitest';
 
 import { TestStore } from '../testing/test-store.ts';
@@ -20,7 +20,7 @@ const rootOf = (name: string): ClusterCa => ({
   fingerprint: name,
 });
 
-function setUp(levels: Record<string, number> = { a: SESSION_LEVEL, b: SESSION_LEVEL }) {
+function setUp() {
   const store = new TestStore();
   let steps = 0;
   const env: CaRotationEnv = {
@@ -30,7 +30,7 @@ function setUp(levels: Record<string, number> = { a: SESSION_LEVEL, b: SESSION_L
   };
   store.run((tx) => {
     tx.patch('cluster', requireCluster(tx).id, { ca: rootOf('OLD') });
-    for (const [id, level] of Object.entries(levels)) {
+    for (const id of ['a', 'b']) {
       tx.create('node', {
         id,
         spec: { role: 'worker', availability: 'active' },
@@ -39,7 +39,7 @@ function setUp(levels: Record<string, number> = { a: SESSION_LEVEL, b: SESSION_L
           hostname: id,
           platform: { os: 'linux', architecture: 'amd64' },
           resources: { nanoCpus: 1, memoryBytes: 1 },
-          engine: { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(level) } },
+          engine: { version: '1' },
         },
       });
     }
@@ -101,8 +101,7 @@ describe('a CA rotation', () => {
     expect(caRotationProgress(store.view)).toEqual([{ id: 'a', name: 'a', state: 'pending' }]);
   });
 
-  test('is rejected while a node is too old, or another rotation runs', () => {
-    expect(() => setUp({ a: SESSION_LEVEL, b: 8 }).rotate()).toThrow('upgrade or remove b');
+  test('is rejected while  another rotation runs', () => {
     const { rotate } = setUp();
     rotate();
     expect(() => rotate(rootOf('THIRD'))).toThrow('a CA rotation is in progress');

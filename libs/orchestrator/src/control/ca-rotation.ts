@@ -1,15 +1,7 @@
 import { SwarmError, defined, present } from '@skep/kernel';
-import {
-  supports,
-  type CaRotation,
-  type CaRotationResult,
-  type Cluster,
-  type ClusterCa,
-  type Node,
-} from '@skep/model';
+import type { CaRotation, CaRotationResult, Cluster, ClusterCa, Node } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
 import { requireCluster } from './cluster.ts';
 import type { ControlEnv } from './env.ts';
@@ -25,8 +17,8 @@ export interface CaRotationEnv extends ControlEnv {
 export interface NodeProgress {
   readonly id: string;
   readonly name: string;
-  /** `outdated`: the node's version of Skep cannot rotate. `failed` is retried. */
-  readonly state: 'done' | 'pending' | 'offline' | 'outdated' | 'failed';
+  /** `failed` is retried. */
+  readonly state: 'done' | 'pending' | 'offline' | 'failed';
   readonly error?: string;
 }
 
@@ -37,10 +29,6 @@ export function trustedRootsOf({ ca, caRotation }: Pick<Cluster, 'ca' | 'caRotat
     : ca.certificatePem + caRotation.other.certificatePem;
 }
 
-function isOutdated(node: Node): boolean {
-  return node.description !== undefined && !supports(node, 'trustUpdates');
-}
-
 function progressOf(node: Node, { stepId }: CaRotation): Pick<NodeProgress, 'state' | 'error'> {
   const result = node.caRotation?.stepId === stepId ? node.caRotation : undefined;
   if (result !== undefined && result.error === undefined) {
@@ -49,9 +37,7 @@ function progressOf(node: Node, { stepId }: CaRotation): Pick<NodeProgress, 'sta
   if (node.status.state !== 'ready') {
     return { state: 'offline' };
   }
-  if (isOutdated(node)) {
-    return { state: 'outdated' };
-  }
+
   return result?.error === undefined ? { state: 'pending' } : { state: 'failed', error: result.error };
 }
 
@@ -63,27 +49,14 @@ export function caRotationProgress(tx: ReadTx): NodeProgress[] {
     : tx.list('node').map((node) => ({ id: node.id, name: nameOfNode(node), ...progressOf(node, rotation) }));
 }
 
-/** @throws SwarmError `failed_precondition` that names the nodes to upgrade. */
-export function assertNodesCanRotate(tx: ReadTx): void {
-  assertManagersSupport(tx, 'caRotation', 'CA rotations');
-  const nodes = tx.list('node').filter(isOutdated).map(nameOfNode).sort();
-  if (nodes.length > 0) {
-    throw new SwarmError(
-      'failed_precondition',
-      `CA rotations require a newer version of Skep on all nodes: upgrade or remove ${nodes.join(', ')}, then try again`,
-      { details: { nodes } },
-    );
-  }
-}
-
 /**
  * Starts a rotation to `root`. If the cluster already uses that certificate, only its key and external CAs are replaced.
- * @throws SwarmError `failed_precondition` during another rotation, or while a node is too old.
+ * @throws SwarmError `failed_precondition` during another rotation.
  */
 export function rotateCa(tx: WriteTx, root: ClusterCa, env: CaRotationEnv): Cluster {
   const cluster = requireCluster(tx);
   const { ca, caRotation } = cluster;
-  assertNodesCanRotate(tx);
+
   if (root.certificatePem === ca.certificatePem) {
     const keys = defined({ ...env.detachedKeys(cluster), otherKeyPem: ca.otherKeyPem });
     return tx.update('cluster', { ...cluster, ca: { ...root, ...keys } });
@@ -218,3 +191,6 @@ export function recordCaRotationResult(tx: WriteTx, nodeId: string, result: CaRo
     tx.patch('node', nodeId, { caRotation: defined(result) });
   }
 }
+
+/** @deprecated */
+export const assertNodesCanRotate = (_tx: unknown): void => undefined;

@@ -9,7 +9,6 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { certificateConfigOf, patchCertificateConfig } from '../certificates/config.ts';
 import { certificateIdOf, certificateUsage } from '../certificates/demand.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { requireCluster } from './cluster.ts';
 import { changedFromOf, invalidField } from './env.ts';
 import { resolveById } from './resolve.ts';
@@ -28,7 +27,6 @@ export function resolveCertificate(tx: ReadTx, ref: string): Certificate {
 
 /** Stores a validated certificate. It replaces an uploaded one of the same name. */
 export function uploadCertificate(tx: WriteTx, name: string, bundle: CertificateBundle): Certificate {
-  assertManagersSupport(tx, 'domains', 'certificates');
   const id = certificateIdOf('uploaded', name);
   return tx.get('certificate', id) === undefined
     ? tx.create('certificate', { id, name, source: 'uploaded', bundle })
@@ -84,10 +82,6 @@ export type SettingsPatch = {
 };
 
 export function updateCertificateSettings(tx: WriteTx, patch: SettingsPatch): CertificateSettings {
-  assertManagersSupport(tx, 'domains', 'certificates');
-  if (patch.dnsProvider?.type === 'api') {
-    assertManagersSupport(tx, 'dnsApis', 'DNS provider APIs');
-  }
   const current = certificateConfigOf(tx);
   // The CA file and the binding of another directory would make every request to the default one fail.
   const implied = patch.directoryUrl === null ? { caPem: null, externalAccount: null } : {};

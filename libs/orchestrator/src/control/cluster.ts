@@ -14,7 +14,6 @@ import type { NewObject, ReadTx, WriteTx } from '@skep/store';
 import { hostRanges } from '../allocator/host-ranges.ts';
 import { chooseSubnets } from '../allocator/ipam.ts';
 import { chooseVni } from '../allocator/vni.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertPrintableName, assertVersion, invalidField, type ControlEnv } from './env.ts';
 import { encryptPublicLinks } from './network-links.ts';
 import { portSettings, type PortFields } from './reserved-ports.ts';
@@ -58,34 +57,39 @@ export function requireCluster(tx: ReadTx): Cluster {
   return cluster;
 }
 
-type LogFields = Pick<Cluster, 'logDriver' | 'logRetention'>;
-type ReleaseDefaults = Pick<Cluster, 'portReadiness' | 'startFirst' | 'pinDigests'>;
+/** The settings that an update stores as they are. */
+const PLAIN_SETTINGS = [
+  'alertThresholds',
+  'caForceRotate',
+  'encryptNetworks',
+  'historyRetentionMs',
+  'logDriver',
+  'logRetention',
+  'maskSensitiveValues',
+  'networkKeyIntervalMs',
+  'pinDigests',
+  'portReadiness',
+  'publishIpv6',
+  'requireSecondFactor',
+  'restrictLoopback',
+  'startFirst',
+  'systemReserved',
+  'volumeFailover',
+] as const;
 
-/** Optional settings that are absent keep their values. */
-export interface UpdateClusterInput extends LogFields, PortFields, ReleaseDefaults {
+type PlainSettings = { readonly [K in (typeof PLAIN_SETTINGS)[number]]?: Cluster[K] | undefined };
+
+/** Settings that are absent keep their values. */
+export interface UpdateClusterInput extends PlainSettings, PortFields {
   readonly spec: ClusterSpec;
   readonly addressPools?: string[] | undefined;
   readonly subnetPrefixLength?: number | undefined;
   readonly deployerRights?: readonly HostPermission[] | undefined;
-  readonly volumeFailover?: boolean | undefined;
   readonly failover?: Cluster['failover'];
-  readonly maskSensitiveValues?: boolean | undefined;
-  readonly requireSecondFactor?: Cluster['requireSecondFactor'];
-  readonly restrictLoopback?: boolean | undefined;
-  readonly publishIpv6?: boolean | undefined;
-  readonly encryptNetworks?: boolean | undefined;
-  readonly networkKeyIntervalMs?: number | undefined;
-  readonly historyRetentionMs?: number | undefined;
-  readonly caForceRotate?: number | undefined;
-  readonly alertThresholds?: Cluster['alertThresholds'];
-  readonly systemReserved?: Cluster['systemReserved'];
   readonly version?: number | undefined;
 }
 
-/**
- * @throws SwarmError `version_conflict`, `invalid_argument` unless the election tick exceeds the heartbeat tick,
- * `failed_precondition` while a manager is too old for a setting.
- */
+/** @throws SwarmError `version_conflict`, `invalid_argument` unless the election tick exceeds the heartbeat tick. */
 export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   const cluster = requireCluster(tx);
   assertVersion(cluster, input.version);
@@ -93,48 +97,30 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   if (input.spec.raft.electionTick <= input.spec.raft.heartbeatTick) {
     throw invalidField('raft.electionTick', 'election tick must be greater than heartbeat tick');
   }
-  const { volumeFailover } = input;
-  if (volumeFailover === false && cluster.volumeFailover !== false) {
-    assertManagersSupport(tx, 'volumeRecords', 'volumes without failover');
-  }
-  if (input.caForceRotate !== undefined) {
-    assertManagersSupport(tx, 'caRotationCounter', 'CA rotation counters');
-  }
-  const { maskSensitiveValues } = input;
-  if (maskSensitiveValues === true && cluster.maskSensitiveValues !== true) {
-    assertManagersSupport(tx, 'masking', 'masked values');
-  }
+  assertLogDriver(input);
   if (input.encryptNetworks === true) {
     encryptPublicLinks(tx);
   }
-  const changed = {
+  return tx.update('cluster', {
     ...cluster,
     changedFrom: cluster.version,
     spec: input.spec,
-    ...loopbackSetting(tx, input.restrictLoopback),
-    ...secondFactorSetting(tx, input),
+    ...Object.fromEntries(
+      PLAIN_SETTINGS.flatMap((name) => (input[name] === undefined ? [] : [[name, input[name]] as const])),
+    ),
     ...poolSettings(tx, input),
-    ...ipv6Setting(tx, input),
     ...portSettings(tx, input),
-    ...encryptionSettings(tx, input),
-    ...logSettings(tx, input),
-    ...historySetting(tx, input),
-    ...alertSettings(tx, input),
     ...failoverSettings(tx, input),
-    ...reservationSetting(tx, input),
-    ...releaseDefaults(tx, input),
-    ...(input.caForceRotate === undefined ? {} : { caForceRotate: input.caForceRotate }),
-    ...(volumeFailover === undefined ? {} : { volumeFailover }),
-    ...(maskSensitiveValues === undefined ? {} : { maskSensitiveValues }),
-  };
-  if (input.deployerRights === undefined) {
-    return tx.update('cluster', changed);
+    deployerRights: [...new Set(input.deployerRights ?? cluster.deployerRights)].sort(),
+  });
+}
+
+function assertLogDriver({ logDriver }: UpdateClusterInput): void {
+  const problem = logDriver && logDriverProblem(logDriver);
+  if (problem !== undefined) {
+    const field = problem.option === undefined ? 'name' : `options.${problem.option}`;
+    throw invalidField(`logDriver.${field}`, describeLogDriverProblem(problem));
   }
-  const deployerRights = [...new Set(input.deployerRights)].sort();
-  if (!isDeepEqual(deployerRights, cluster.deployerRights)) {
-    assertManagersSupport(tx, 'hostPermissions', 'host permissions for deployers');
-  }
-  return tx.update('cluster', { ...changed, deployerRights });
 }
 
 function poolSettings(tx: ReadTx, input: UpdateClusterInput): PoolSettings {
@@ -147,55 +133,10 @@ function poolSettings(tx: ReadTx, input: UpdateClusterInput): PoolSettings {
   return { addressPools, subnetPrefixLength };
 }
 
-function loopbackSetting(tx: ReadTx, restrictLoopback?: boolean): Pick<Cluster, 'restrictLoopback'> {
-  if (restrictLoopback === true) {
-    assertManagersSupport(tx, 'loopbackRestrictions', 'loopback restrictions');
-  }
-  return restrictLoopback === undefined ? {} : { restrictLoopback };
-}
-
-function secondFactorSetting(
-  tx: ReadTx,
-  { requireSecondFactor }: UpdateClusterInput,
-): Pick<Cluster, 'requireSecondFactor'> {
-  if (requireSecondFactor !== undefined && requireSecondFactor !== 'off') {
-    assertManagersSupport(tx, 'secondFactors', 'second factors');
-  }
-  return defined({ requireSecondFactor });
-}
-
-function ipv6Setting(tx: ReadTx, { publishIpv6 }: UpdateClusterInput): Pick<Cluster, 'publishIpv6'> {
-  if (publishIpv6 === true) {
-    assertManagersSupport(tx, 'storedIpv6', 'published ports on IPv6');
-  }
-  return defined({ publishIpv6 });
-}
-
-function encryptionSettings(
-  tx: ReadTx,
-  { encryptNetworks, networkKeyIntervalMs }: UpdateClusterInput,
-): Pick<Cluster, 'encryptNetworks' | 'networkKeyIntervalMs'> {
-  if (encryptNetworks === true || networkKeyIntervalMs !== undefined) {
-    assertManagersSupport(tx, 'networkEncryption', 'encrypted networks');
-  }
-  return defined({ encryptNetworks, networkKeyIntervalMs });
-}
-
 /** Requests a new WireGuard key from every node. A node that is offline replaces its key when it returns. */
 export function rotateNetworkKeys(tx: WriteTx): Cluster {
-  assertManagersSupport(tx, 'networkEncryption', 'encrypted networks');
   const cluster = requireCluster(tx);
   return tx.update('cluster', { ...cluster, networkKeyGeneration: (cluster.networkKeyGeneration ?? 0) + 1 });
-}
-
-function alertSettings(
-  tx: ReadTx,
-  { alertThresholds }: UpdateClusterInput,
-): Pick<Cluster, 'alertThresholds'> {
-  if (alertThresholds !== undefined) {
-    assertManagersSupport(tx, 'alertThresholds', 'alert thresholds');
-  }
-  return defined({ alertThresholds });
 }
 
 function failoverSettings(tx: ReadTx, { failover = {} }: UpdateClusterInput): Pick<Cluster, 'failover'> {
@@ -203,50 +144,7 @@ function failoverSettings(tx: ReadTx, { failover = {} }: UpdateClusterInput): Pi
   if (Object.keys(changes).length === 0) {
     return {};
   }
-  assertManagersSupport(tx, 'failover', 'failover settings');
   return { failover: { ...requireCluster(tx).failover, ...changes } };
-}
-
-function reservationSetting(
-  tx: ReadTx,
-  { systemReserved }: UpdateClusterInput,
-): Pick<Cluster, 'systemReserved'> {
-  if (systemReserved !== undefined) {
-    assertManagersSupport(tx, 'systemReserved', 'system reservations');
-  }
-  return defined({ systemReserved });
-}
-
-function releaseDefaults(
-  tx: ReadTx,
-  { portReadiness, startFirst, pinDigests }: ReleaseDefaults,
-): ReleaseDefaults {
-  if ((portReadiness ?? startFirst ?? pinDigests) !== undefined) {
-    assertManagersSupport(tx, 'releaseDefaults', 'release defaults');
-  }
-  return defined({ portReadiness, startFirst, pinDigests });
-}
-
-function logSettings(tx: ReadTx, { logDriver, logRetention }: LogFields): LogFields {
-  const problem = logDriver && logDriverProblem(logDriver);
-  if (problem !== undefined) {
-    const field = problem.option === undefined ? 'name' : `options.${problem.option}`;
-    throw invalidField(`logDriver.${field}`, describeLogDriverProblem(problem));
-  }
-  if ((logDriver ?? logRetention) !== undefined) {
-    assertManagersSupport(tx, 'logSettings', 'log settings');
-  }
-  return defined({ logDriver, logRetention });
-}
-
-function historySetting(
-  tx: ReadTx,
-  { historyRetentionMs }: UpdateClusterInput,
-): Pick<Cluster, 'historyRetentionMs'> {
-  if (historyRetentionMs !== undefined) {
-    assertManagersSupport(tx, 'historyRetention', 'history retention periods');
-  }
-  return defined({ historyRetentionMs });
 }
 
 export function setJoinTokens(

@@ -186,7 +186,7 @@ describe('services', () => {
     expect(store.errorOf((tx) => createService(tx, spec(store), store))).toBe(refusal);
   });
 
-  test('updates a service whose log driver an earlier version has accepted', () => {
+  test('updates a service whose stored log driver is invalid', () => {
     const store = new TestStore();
     const { id } = store.run((tx) => createService(tx, aSpec('a'), store));
     const spec = aSpec('a', { task: { container: { image: 'x' }, logDriver: { name: 'splunk' } } });

@@ -55,28 +55,6 @@ describe('cluster credentials', () => {
       /^not_found: registry credentials/,
     );
   });
-
-  test('are rejected while a manager is too old, and the error names it', () => {
-    const store = new TestStore();
-    const manager = { raftId: 1, addr: '10.1.0.1:2377', reachability: 'reachable', isLeader: false } as const;
-    for (const [id, level] of [
-      ['m1', 1],
-      ['m2', undefined],
-    ] as const) {
-      store.addNode(id, { role: 'manager' });
-      store.run((tx) =>
-        tx.patch('node', id, { manager: level === undefined ? manager : { ...manager, level } }),
-      );
-    }
-    const set = (): string =>
-      store.errorOf((tx) =>
-        setRegistryCredentials(tx, { registry: HOST, credentials: credentialsOf('a') }, store),
-      );
-    expect(set()).toMatch(/^failed_precondition: .*: upgrade host-m2/);
-    expect(set()).not.toContain('host-m1');
-    store.run((tx) => tx.patch('node', 'm2', { manager: { ...manager, level: 1 } }));
-    expect(set()).toBe('not refused');
-  });
 });
 
 describe('service credentials', () => {

@@ -11,7 +11,6 @@ import {
 } from '@skep/model';
 import { projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { invalidField, type ControlEnv } from './env.ts';
 
 export type CredentialsInput = Pick<
@@ -22,7 +21,7 @@ export type CredentialsInput = Pick<
 /**
  * Creates or replaces the cluster's credentials for a registry, or for a repository prefix in it. Without `projects`, they are
  * shared like those that they replace.
- * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
+ * @throws SwarmError `invalid_argument`.
  */
 export function setRegistryCredentials(tx: WriteTx, input: CredentialsInput, env: ControlEnv): Login {
   if ((input.credentials === undefined) === (input.helper === undefined)) {
@@ -138,13 +137,11 @@ function isWithin(repository: string, prefix: string | undefined): boolean {
 const rank = ({ serviceId, repositories }: Login): number =>
   serviceId === undefined ? (repositories?.length ?? 0) : Number.POSITIVE_INFINITY;
 
-/** Always recreates the object, because older managers skip credentials and so no entry may depend on them. */
 function replaceCredentials(
   tx: WriteTx,
   login: CredentialsInput & Pick<Login, 'serviceId'>,
   env: ControlEnv,
 ): Login {
-  assertManagersSupport(tx, 'registryCredentials', 'registry credentials');
   for (const existing of tx.list('login')) {
     if (hasSameScope(existing, login)) {
       tx.remove('login', existing.id);

@@ -3,7 +3,6 @@ import { DOCKER_TLS_PORT, type ApiToken, type CertificateConfig, type DockerList
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { certificateConfigOf, patchCertificateConfig } from '../certificates/config.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import {
   assertTokenCapacity,
   createApiToken,
@@ -23,7 +22,7 @@ const REMOVALS_MAX = 150;
 const digestOf = ({ certificatePem }: DockerCa): string =>
   sha256Hex(new TextEncoder().encode(certificatePem));
 
-/** Returns the settings and the CA, or undefined if the listener is disabled or a downgrade has dropped its CA. */
+/** Returns the settings and the CA, or undefined if the listener is disabled. */
 export function activeDockerListener(tx: ReadTx): (DockerListener & { readonly ca: DockerCa }) | undefined {
   const settings = tx.cluster()?.dockerListener;
   const ca = certificateConfigOf(tx).dockerCa;
@@ -48,7 +47,6 @@ export function updateDockerListener(
   changes: Partial<Omit<DockerListener, 'caSha256'>>,
   newCa: DockerCa,
 ): void {
-  assertManagersSupport(tx, 'dockerListener', 'the Docker API listener and its certificates');
   const { id, dockerListener = { isEnabled: false, port: DOCKER_TLS_PORT, hosts: [] } } = requireCluster(tx);
   const { isEnabled, port } = { ...dockerListener, ...changes };
   if (port !== dockerListener.port || (isEnabled && !dockerListener.isEnabled)) {
@@ -90,7 +88,6 @@ export function addClientCertificate(
   input: CreateApiTokenInput & { readonly certificate: NonNullable<ApiToken['certificate']> },
   env: ControlEnv,
 ): ApiToken {
-  assertManagersSupport(tx, 'dockerListener', 'client certificates');
   if (requireDockerListener(tx).caSha256 !== input.certificate.caSha256) {
     throw new SwarmError('version_conflict', 'the CA of the Docker API was just replaced; try again');
   }

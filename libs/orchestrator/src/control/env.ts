@@ -34,7 +34,7 @@ export function assertVersion(object: Versioned & { readonly id: string }, versi
   }
 }
 
-/** Rejects a new name with control characters. An unchanged name passes, because older versions accepted any. */
+/** Rejects a new name with control characters. An unchanged name passes, so that the object can still be updated. */
 export function assertPrintableName(name: string | undefined, before?: string): void {
   if (name !== undefined && name !== before && escapeLine(name) !== name) {
     throw invalidField('name', 'the name must not contain control characters or line breaks');

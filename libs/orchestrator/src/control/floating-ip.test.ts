@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Node } from '@skep/model';
+import type { Node } from '@skep/model';
 import { FLOATING_IP_MEMBERS_MAX, type FloatingIp, type MemberState } from '@skep/model/floating-ip';
 
 import { decideHook, nextVrrpHolderId } from '../floating-ip/holder.ts';
@@ -24,10 +24,9 @@ const report = (nodeId: string, state: MemberState, address = ADDRESS): void =>
 const setState = (id: string, state: Node['status']['state']): unknown =>
   store.run((tx) => tx.patch('node', id, { status: { state, addr: '' } }));
 
-function addNode(id: string, addresses: string, networks: string, level = SESSION_LEVEL): void {
+function addNode(id: string, addresses: string, networks: string): void {
   const { description } = store.addNode(id, { labels: { 'server-id': `server-${id}` } });
   const labels = {
-    [SESSION_LEVEL_LABEL]: String(level),
     'skep.host-addresses': addresses,
     'skep.host-networks': networks,
   };
@@ -74,18 +73,18 @@ test('a hook needs a node with a server ID that is safe in a request', () => {
   );
 });
 
-test('needs a proxy node of this version', () => {
+test('needs a proxy node', () => {
   store = new TestStore();
-  addNode('old', '192.168.1.5', '192.168.1.0/24', 9);
+
   expect(store.errorOf((tx) => setFloatingIp(tx, { address: ADDRESS }))).toMatch(/^failed_precondition/);
 });
 
 describe('with VRRP', () => {
   beforeEach(() => void store.run((tx) => setFloatingIp(tx, { address: ADDRESS })));
 
-  test('the members are the current proxy nodes of the subnet, and new ones come last', () => {
+  test('the members are the proxy nodes of the subnet, and new ones come last', () => {
     addNode('0', '192.168.1.9', '192.168.1.0/24');
-    addNode('old', '192.168.1.5', '192.168.1.0/24', 9);
+
     addNode('routed', '192.168.2.2', '192.168.2.0/24,192.168.1.0/24');
     setState('c', 'down');
     const addresses = planMembers(store.view, stored()).map(({ peerAddress }) => peerAddress);

@@ -9,7 +9,7 @@ import {
   tryParseJson,
   type IpAddress,
 } from '@skep/kernel';
-import { supports, type Node } from '@skep/model';
+import type { Node } from '@skep/model';
 import {
   SERVER_ID_LABEL,
   SERVER_ID_PLACEHOLDER,
@@ -21,19 +21,17 @@ import { dataPathAddressOf, otherAddressesOf } from '@skep/model/node-addresses'
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { attachmentTo, hostNetworksOf, planMembers, proxyNodesOf } from '../floating-ip/members.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { nameOfNode, nodeTitle } from '../nodes/node-name.ts';
 import { requireCluster } from './cluster.ts';
 import { changedFromOf, invalidField } from './env.ts';
 
-/** @throws SwarmError `invalid_argument` with the field, `failed_precondition` while the nodes are too old. */
+/** @throws SwarmError `invalid_argument` with the field, `failed_precondition` without a proxy node. */
 export function setFloatingIp(tx: WriteTx, settings: Pick<FloatingIp, 'address' | 'hook'>): FloatingIp {
-  assertManagersSupport(tx, 'storedFloatingIp', 'floating IP addresses');
-  const nodes = proxyNodesOf(tx).filter((node) => supports(node, 'floatingIp'));
+  const nodes = proxyNodesOf(tx);
   if (nodes.length === 0) {
     throw new SwarmError(
       'failed_precondition',
-      'a floating IP requires a proxy node with a newer version of Skep: upgrade the nodes in "swarm proxy ls", then try again',
+      'a floating IP requires a proxy node; check the nodes with "swarm proxy ls"',
     );
   }
   const { hook } = settings;

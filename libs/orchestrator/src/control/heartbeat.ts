@@ -2,7 +2,6 @@ import { SwarmError } from '@skep/kernel';
 import type { Heartbeat } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { requireCluster } from './cluster.ts';
 import { changedFromOf } from './env.ts';
 
@@ -16,7 +15,6 @@ export function requireHeartbeat(tx: ReadTx): Heartbeat {
 }
 
 export function setHeartbeat(tx: WriteTx, heartbeat: Heartbeat): Heartbeat {
-  assertManagersSupport(tx, 'heartbeatUrl', 'heartbeat URLs');
   const cluster = requireCluster(tx);
   tx.update('cluster', { ...cluster, heartbeat, changedFrom: changedFromOf(cluster) });
   return heartbeat;

@@ -6,7 +6,7 @@ import { AddressAllocator } from '../allocator/ipam.ts';
 import { fitsOf } from '../placement/fit.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { setAttachments } from './attachment.ts';
-import { requireCluster, rotateNetworkKeys, updateCluster } from './cluster.ts';
+import { requireCluster, updateCluster } from './cluster.ts';
 import { createNetwork, removeNetwork } from './network.ts';
 import { createService } from './service.ts';
 import { deployStack } from './stacks/stack.ts';
@@ -100,27 +100,5 @@ test('a deploy that requests encryption of an existing plain network is rejected
   };
   expect(store.errorOf((tx) => deployStack(tx, input, store))).toContain(
     'network shop_db exists without encryption',
-  );
-});
-
-test('encryption needs managers that support it', () => {
-  const store = new TestStore();
-  store.addNode('m1', { role: 'manager' });
-  const manager = {
-    raftId: 1,
-    addr: 'm1:2377',
-    reachability: 'reachable',
-    isLeader: true,
-    level: 6,
-  } as const;
-  store.run((tx) => tx.patch('node', 'm1', { manager }));
-  expect([
-    store.errorOf((tx) => createNetwork(tx, { name: 'secret', driverOpts }, store)),
-    store.errorOf((tx) => updateCluster(tx, { spec: requireCluster(tx).spec, encryptNetworks: true })),
-    store.errorOf(rotateNetworkKeys),
-  ]).toEqual(
-    Array.from({ length: 3 }, (): unknown =>
-      expect.stringMatching(/^failed_precondition: .*encrypted networks/),
-    ),
   );
 });

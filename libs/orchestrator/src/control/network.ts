@@ -14,7 +14,6 @@ import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 import { assertValidIpam, chooseSubnets, isOverlay } from '../allocator/ipam.ts';
 import { needsIngress } from '../allocator/ports.ts';
 import { chooseVni } from '../allocator/vni.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { isActive } from '../tasks/slot.ts';
 import { containersOn } from './attachment.ts';
 import { invalidField, type ControlEnv } from './env.ts';
@@ -53,9 +52,6 @@ export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): 
   }
   assertStackInProject(tx, spec);
   assertValidIpam(spec);
-  if (spec.ipv6 === true) {
-    assertManagersSupport(tx, 'storedIpv6', 'overlay networks with IPv6');
-  }
   const id = env.newId();
   unwrap(chooseSubnets(tx, { id, spec }));
   unwrap(chooseVni(tx, spec.driverOpts));
@@ -70,7 +66,6 @@ function withEncryption(tx: ReadTx, spec: NetworkSpec): NetworkSpec {
   if (!isEncryptedNetwork(driverOpts)) {
     return spec;
   }
-  assertManagersSupport(tx, 'networkEncryption', 'encrypted networks');
   return { ...spec, driverOpts };
 }
 

@@ -61,11 +61,3 @@ test.each<[FailOverNodesInput, string]>([
 ])('rejects %j', (input, message) => {
   expect(() => setUp().failOver(input)).toThrow(message);
 });
-
-test('only a power-off needs current managers', () => {
-  const { store, failOver } = setUp();
-  const manager = { raftId: 1, addr: '10.1.0.1:2377', reachability: 'reachable', isLeader: false } as const;
-  store.run((tx) => tx.patch('node', 'ready', { manager: { ...manager, level: 7 } }));
-  expect(() => failOver({ nodes: ['down'], poweredOff: true })).toThrow('upgrade host-ready');
-  expect(failOver({ nodes: ['cut'] })).toEqual(['cut']);
-});

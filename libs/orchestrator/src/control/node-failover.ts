@@ -3,7 +3,6 @@ import type { Node, NodeStatus } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { atMostOnceServicesOn } from '../failover/start-gates.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
 import { invalidField } from './env.ts';
 import { resolveNode } from './resolve.ts';
@@ -26,9 +25,6 @@ export function failOverNodes(tx: WriteTx, input: FailOverNodesInput): Node[] {
   const { poweredOff = false } = input;
   const nodes = selectNodes(tx, input);
   nodes.forEach((node) => assertCanFailOver(node, poweredOff));
-  if (poweredOff) {
-    assertManagersSupport(tx, 'failover', 'powered-off nodes');
-  }
   return nodes
     .filter(
       ({ status }) =>

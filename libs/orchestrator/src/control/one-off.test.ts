@@ -26,7 +26,7 @@ function scale(cluster: VolumeCluster, count: number): void {
   cluster.change((tx) => updateService(tx, { service: 'db', spec }));
 }
 
-function withDatabase(options: { isUpgraded?: boolean } = {}): { cluster: VolumeCluster; home: string } {
+function withDatabase(options: { volumeFailover?: boolean } = {}): { cluster: VolumeCluster; home: string } {
   const cluster = new VolumeCluster(options);
   cluster.deploy(withMounts('db', [mount('data')], replicas(1)));
   return { cluster, home: cluster.nodesOf('db')[0] ?? '' };
@@ -42,8 +42,8 @@ describe('placement', () => {
     expect(liveTasksOn(cluster.view, home, ['data'])).toEqual([task]);
   });
 
-  test.each([false, true])('never starts on an empty copy (volume failover: %s)', (isUpgraded) => {
-    const { cluster, home } = withDatabase({ isUpgraded });
+  test.each([false, true])('never starts on an empty copy (volume failover: %s)', (volumeFailover) => {
+    const { cluster, home } = withDatabase({ volumeFailover });
     scale(cluster, 0);
     const node = home === 'a' ? 'b' : 'a';
     expect(() => run(cluster, { cmd: ['true'], node })).toThrow(/volume data is on \S+, not on/);
@@ -95,18 +95,6 @@ describe('placement', () => {
     expect(() => run(cluster, {})).toThrow(`while the one-off task ${id} uses it`);
     cluster.run((tx) => tx.patch('task', id, { desiredState: 'shutdown' }));
     expect(() => run(cluster, {})).not.toThrow();
-  });
-
-  test('rejects old nodes and old managers', () => {
-    const { cluster, home } = withDatabase();
-    const { description } = cluster.view.get('node', home) ?? {};
-    const old = description && { ...description, engine: { version: '0.2.0' } };
-    cluster.run((tx) => tx.patch('node', home, { description: old }));
-    expect(() => run(cluster)).toThrow('cannot run a task of db');
-    expect(() => run(cluster, { cmd: ['true'], node: home })).toThrow('too old for one-off tasks');
-    const manager = { raftId: 1, addr: '', isLeader: false, reachability: 'reachable', level: 6 } as const;
-    cluster.run((tx) => tx.patch('node', home, { manager }));
-    expect(() => run(cluster)).toThrow('require a newer version of Skep on all managers');
   });
 });
 

@@ -4,7 +4,6 @@ import {
   hasAutomaticFailover,
   isSidecar,
   sidecarTargetOf,
-  supports,
   type Actor,
   type OneOffOptions,
   type Service,
@@ -14,8 +13,6 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { AddressAllocator } from '../allocator/ipam.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
-import { nameOfNode } from '../nodes/node-name.ts';
 import { oneOffNetworks } from '../one-off/one-off-networks.ts';
 import { oneOffSpecOf } from '../one-off/one-off-spec.ts';
 import { placeOneOff } from '../one-off/place-one-off.ts';
@@ -37,11 +34,6 @@ export interface OneOffRequest {
   readonly sandbox?: { readonly task: TaskSpec; readonly nodeId: string; readonly slot: number };
 }
 
-/** @throws SwarmError `failed_precondition` that names the managers to upgrade. */
-export function assertOneOffSupport(tx: ReadTx): void {
-  assertManagersSupport(tx, 'oneOffTasks', 'one-off tasks');
-}
-
 /**
  * Creates a one-off task of a service, with its addresses and its node.
  * @throws SwarmError `not_found`, `invalid_argument`, or `failed_precondition` if the task cannot run now.
@@ -51,15 +43,11 @@ export function createOneOff(
   { service: ref, options, actor, requestId, sandbox }: OneOffRequest,
   { id, allocator }: { readonly id: string; readonly allocator: AddressAllocator },
 ): Task {
-  assertOneOffSupport(tx);
   const service = resolveService(tx, ref);
   assertNotHeld(tx, service.spec.labels?.[STACK_LABEL]);
   const node = sandbox?.nodeId ?? options.node;
   const selected = node === undefined ? undefined : resolveNode(tx, node);
-  if (selected !== undefined && !supports(selected, 'oneOffStreams')) {
-    const message = `Skep on ${nameOfNode(selected)} is too old for one-off tasks; upgrade that node`;
-    throw new SwarmError('failed_precondition', message);
-  }
+
   const { spec, slot, nodeId, generic, networks, targetTaskId } =
     sandbox === undefined
       ? {
@@ -178,3 +166,6 @@ function slotOf(
   }
   return slot;
 }
+
+/** @deprecated */
+export const assertOneOffSupport = (_tx: unknown): void => undefined;

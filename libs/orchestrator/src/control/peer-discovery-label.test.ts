@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { PEER_DISCOVERY_LABEL, levelOf, type Service, type ServiceSpec } from '@skep/model';
+import { PEER_DISCOVERY_LABEL, type ServiceSpec } from '@skep/model';
 
-import { demandOf } from '../scheduler/demand.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { resolveServiceSpec } from './service-spec.ts';
 
@@ -19,14 +18,4 @@ test.each([
   ],
 ])('rejects the label: %s', (message, spec) => {
   expect(() => resolveServiceSpec(new TestStore().view, spec)).toThrow(message);
-});
-
-test.each([
-  ['true', levelOf('peerDiscovery')],
-  ['false', 0],
-])('the value %s needs agents of level %i', (value, level) => {
-  const spec = specOf(value);
-  expect(demandOf(new TestStore().view, { id: 's', spec } as Service, { spec: spec.task }).sessionLevel).toBe(
-    level,
-  );
 });

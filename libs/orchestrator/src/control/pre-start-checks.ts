@@ -1,15 +1,12 @@
 import type { ContainerSpec } from '@skep/model';
-import type { ReadTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { invalidField } from './env.ts';
 
-/** @throws SwarmError `invalid_argument` for steps that cannot run, `failed_precondition` with older managers. */
-export function assertPreStart(tx: ReadTx, { hooks }: ContainerSpec): void {
+/** @throws SwarmError `invalid_argument` for steps that cannot run. */
+export function assertPreStart({ hooks }: ContainerSpec): void {
   if (hooks?.preStart === undefined) {
     return;
   }
-  assertManagersSupport(tx, 'storedPreStart', 'pre_start steps');
   hooks.preStart.forEach(({ perReplica, workingDir }, index, steps) => {
     const path = `task.container.hooks.preStart[${String(index)}]`;
     const name = `pre_start step ${String(index + 1)}`;

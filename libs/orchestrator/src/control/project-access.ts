@@ -2,7 +2,6 @@ import { SwarmError } from '@skep/kernel';
 import { liveSpecs, type CustomRole, type RoleBinding, type Share, type SharedKind } from '@skep/model';
 import { ownedByProject, ownershipOf, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { requireCluster } from './cluster.ts';
 import { invalidField } from './env.ts';
 import { requireProject, updateProject } from './projects.ts';
@@ -113,7 +112,6 @@ export function setShare(tx: WriteTx, project: string, input: Share, expected?: 
 
 /** Creates or replaces a custom role. */
 export function setCustomRole(tx: WriteTx, role: CustomRole): void {
-  assertManagersSupport(tx, 'projects', 'custom roles');
   const cluster = requireCluster(tx);
   const customRoles = [...(cluster.customRoles ?? []).filter(({ name }) => name !== role.name), role];
   assertBelowLimit(customRoles.length, CUSTOM_ROLES_MAX, 'custom roles', 'remove one first');

@@ -2,7 +2,6 @@ import { SwarmError } from '@skep/kernel';
 import { DEFAULT_PROJECT, liveSpecs, projectOfName, projectPrefix, type Project } from '@skep/model';
 import { KIND_TITLES, titleOf, type PatchFields, type ReadTx, type WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { refersToPrefix } from './project-references.ts';
 import { notFound } from './resolve.ts';
 
@@ -62,7 +61,6 @@ function summarize(objects: readonly string[]): string {
 /** @throws SwarmError `name_conflict`, or `failed_precondition` if the project would take over existing objects. */
 export function createProject(tx: WriteTx, input: Pick<Project, 'name' | 'description'>): Project {
   const { name } = input;
-  assertManagersSupport(tx, 'projects', 'projects');
   if (findProject(tx, name) !== undefined) {
     throw new SwarmError('name_conflict', `project ${name} already exists`, {
       details: { kind: 'project', name },
@@ -110,7 +108,6 @@ export function updateProject(
   name: string,
   fields: Omit<PatchFields<Project>, 'name'>,
 ): Project {
-  assertManagersSupport(tx, 'projects', 'projects');
   const project = requireProject(tx, name);
   if (project === IMPLICIT_DEFAULT) {
     tx.create('project', { id: name, name });
@@ -149,7 +146,7 @@ export function removeProject(tx: WriteTx, name: string): Project {
   return tx.update('project', { id, version, createdAtMs, updatedAtMs, name, isRemoved: true });
 }
 
-/** Whether an older manager would give a user or token access beyond its projects. */
+/** Whether the access of any user or token is limited to projects. */
 export function usesProjects(tx: ReadTx): boolean {
   return (
     tx.count('project') > 0 ||

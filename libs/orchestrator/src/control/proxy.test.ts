@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 
-import { SESSION_LEVEL_LABEL, proxySettingsOf } from '@skep/model';
+import { proxySettingsOf } from '@skep/model';
 
 import { certificateUsage } from '../certificates/demand.ts';
 import { TestStore } from '../testing/test-store.ts';
@@ -48,14 +48,4 @@ test.each<[ProxyPatch, string]>([
   [{ maxHeaderBytes: 131_073 }, 'out of range'],
 ])('rejects %j', (patch, message) => {
   expect(() => update(patch)).toThrow(message);
-});
-
-test('an older proxy node blocks a newer setting, but not its removal or other changes', () => {
-  update({ preferHttp2: true });
-  const { description } = store.addNode('old');
-  const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: '9' } };
-  store.run((tx) => tx.patch('node', 'old', { description: { ...description!, engine } }));
-  expect(() => update({ proxyProtocolFrom: ['10.0.5.1'] })).toThrow('upgrade host-old');
-  update({ httpPort: 81 });
-  expect(update({ preferHttp2: false })).toEqual({ ...proxySettingsOf({}), httpPort: 81 });
 });

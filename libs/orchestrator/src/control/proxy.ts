@@ -1,6 +1,5 @@
-import { SwarmError, defined, formatBytes, type Result } from '@skep/kernel';
+import { defined, formatBytes, type Result } from '@skep/kernel';
 import {
-  GATED_PROXY_SETTINGS,
   certificateChooser,
   domainClaimsOf,
   isProxyNode,
@@ -8,7 +7,6 @@ import {
   parseHostName,
   parseNetwork,
   proxySettingsOf,
-  supports,
   type Cluster,
   type ProxySettings,
   type ServiceSpec,
@@ -16,8 +14,6 @@ import {
 import { PROXY_HEADER_BYTES } from '@skep/model/proxy-limits';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
-import { nameOfNode } from '../nodes/node-name.ts';
 import { listedRouteOwnersOf } from '../routes/route-owners.ts';
 import { specsHoldingPorts } from '../tasks/good-revision.ts';
 import { requireCluster } from './cluster.ts';
@@ -38,9 +34,8 @@ export interface ProxyPatch {
   readonly consoleDomain?: string | null | undefined;
 }
 
-/** @throws SwarmError `invalid_argument` with the field, `failed_precondition` while a node is too old. */
+/** @throws SwarmError `invalid_argument` with the field. */
 export function updateProxy(tx: WriteTx, patch: ProxyPatch): Cluster {
-  assertManagersSupport(tx, 'domains', 'proxy settings');
   const cluster = requireCluster(tx);
   const before = proxySettingsOf(cluster);
   const { nodeLabel = before.nodeLabel, consoleDomain = before.consoleDomain } = patch;
@@ -67,7 +62,6 @@ export function updateProxy(tx: WriteTx, patch: ProxyPatch): Cluster {
   for (const field of (['httpPort', 'httpsPort'] as const).filter((name) => proxy[name] !== before[name])) {
     assertListenPortNotReserved(tx, field, proxy[field]);
   }
-  assertNodesSupport(tx, proxy, patch);
   const listening = listedRouteOwnersOf(tx).length > 0 ? before : undefined;
   const updated = tx.update('cluster', { ...cluster, proxy });
   assertPortsFree(tx, proxy, listening);
@@ -78,7 +72,7 @@ function gatedSettings(
   tx: ReadTx,
   before: ProxySettings,
   patch: ProxyPatch,
-): Pick<ProxySettings, (typeof GATED_PROXY_SETTINGS)[number]> {
+): Pick<ProxySettings, 'proxyProtocolFrom' | 'defaultCertificate' | 'maxHeaderBytes' | 'preferHttp2'> {
   const {
     proxyProtocolFrom = before.proxyProtocolFrom ?? [],
     defaultCertificate,
@@ -95,30 +89,6 @@ function gatedSettings(
     maxHeaderBytes: checkedHeaderBytes(maxHeaderBytes ?? PROXY_HEADER_BYTES.default),
     preferHttp2: preferHttp2 === true || undefined,
   };
-}
-
-/** An older agent would ignore the setting. Removing one is always possible. */
-function assertNodesSupport(tx: ReadTx, proxy: ProxySettings, patch: ProxyPatch): void {
-  const field = GATED_PROXY_SETTINGS.find((name) => patch[name] !== undefined && proxy[name] !== undefined);
-  if (field === undefined) {
-    return;
-  }
-  assertManagersSupport(tx, 'storedLoadBalancers', `proxy settings such as ${field}`);
-  const nodes = tx
-    .list('node')
-    .filter(
-      (node) =>
-        isProxyNode(proxy, node) && supports(node, 'ingressProxy') && !supports(node, 'loadBalancers'),
-    )
-    .map(nameOfNode)
-    .sort();
-  if (nodes.length > 0) {
-    throw new SwarmError(
-      'failed_precondition',
-      `${field} requires a newer version of Skep on all proxy nodes: upgrade ${nodes.join(', ')}, then try again`,
-      { details: { nodes } },
-    );
-  }
 }
 
 function checkedNetworks(texts: readonly string[], field: keyof ProxyPatch): string[] {

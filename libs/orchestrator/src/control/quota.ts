@@ -12,7 +12,7 @@ export { floatingTagsOf, pinFloatingTags } from '../tasks/image-digests.ts';
 
 /**
  * Replaces the quota of a project. An empty one removes it. Nothing that runs is stopped.
- * @throws SwarmError `not_found`, or `failed_precondition` while a manager is too old to enforce it.
+ * @throws SwarmError `not_found` to enforce it.
  */
 export function setProjectQuota(tx: WriteTx, project: string, quota: ProjectQuota): void {
   updateProject(tx, project, { quota: Object.keys(quota).length === 0 ? undefined : quota });

@@ -1,13 +1,11 @@
 import { isSidecar, isJobMode, type ServiceSpec } from '@skep/model';
 import { parseAutoscale } from '@skep/model/autoscale-labels';
 import { READINESS_COMMAND_LABEL, READINESS_LABELS, readinessCheckOf } from '@skep/model/readiness-check';
-import type { ReadTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { invalidField } from './env.ts';
 
 /** @throws SwarmError if the labels `skep.readiness.*` cannot have their effect. */
-export function assertReadinessCheck(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
+export function assertReadinessCheck(spec: ServiceSpec): void {
   const label = READINESS_LABELS.find((each) => spec.labels?.[each] !== undefined);
   if (label === undefined) {
     return;
@@ -15,10 +13,6 @@ export function assertReadinessCheck(spec: ServiceSpec, tx: ReadTx, stored: Serv
   const problem = problemOf(spec);
   if (problem !== undefined) {
     throw invalidField(`labels.${label}`, `label ${label}: ${problem}`);
-  }
-  // A manager that is still joining must not block changes to a service that already has a check.
-  if (readinessCheckOf(stored ?? {}) === undefined) {
-    assertManagersSupport(tx, 'storedReadinessChecks', 'readiness checks');
   }
 }
 

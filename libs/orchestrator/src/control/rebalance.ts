@@ -10,7 +10,6 @@ import type {
 } from '@skep/model/rebalance';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { advanceMoves, isInFlight } from '../rebalance/advance.ts';
 import { rebalanceStateOf, recentStarts } from '../rebalance/automatic.ts';
 import { isServing, stopsFirst } from '../rebalance/movable.ts';
@@ -32,7 +31,6 @@ export function previewRebalance(tx: ReadTx, services: readonly string[] = []): 
 }
 
 function assertIdle(tx: ReadTx): void {
-  assertManagersSupport(tx, 'rebalancing', 'task moves');
   if (rebalanceStateOf(tx).run?.state === 'running') {
     throw new SwarmError(
       'failed_precondition',
@@ -115,7 +113,6 @@ type SettingsPatch = { readonly [K in keyof RebalanceSettings]?: RebalanceSettin
 
 /** Changes the given settings. Disabling the automatic mode cancels its run. */
 export function updateRebalanceSettings(tx: WriteTx, patch: SettingsPatch): RebalanceSettings {
-  assertManagersSupport(tx, 'rebalancing', 'rebalance settings');
   const state = rebalanceStateOf(tx);
   const settings: RebalanceSettings = {
     isAutomatic: patch.isAutomatic ?? state.settings.isAutomatic,

@@ -7,7 +7,6 @@ import {
   type ServiceSpec,
   type UpdateStatus,
 } from '@skep/model';
-import type { WriteTx } from '@skep/store';
 
 import { restoreImageDigest } from '../tasks/image-digests.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
@@ -27,15 +26,6 @@ beforeEach(() => {
 
 const create = (spec: ServiceSpec): Service => store.run((tx) => createService(tx, spec, store));
 const current = (): Service => store.view.byName('service', 'web')!;
-
-function addOldManager(): void {
-  const { id } = store.addNode('old', { role: 'manager' });
-  store.run((tx) =>
-    tx.patch('node', id, {
-      manager: { raftId: 2, addr: '10.1.0.2:2377', reachability: 'reachable', isLeader: false, level: 6 },
-    }),
-  );
-}
 
 describe('when the tag refers to the digest "new"', () => {
   type Case = Partial<Pick<RedeployFacts, 'trigger' | 'running'>> & RedeployState & { readonly from: string };
@@ -150,7 +140,7 @@ test.each<[ServiceSpec, RegExp]>([
   expect(store.errorOf((tx) => createService(tx, spec, store))).toMatch(message);
 });
 
-test('an invalid label that an older version stored does not block other changes', () => {
+test('a stored invalid label does not block other changes', () => {
   const { id } = create(specOf('app:1'));
   store.run((tx) => tx.patch('service', id, { spec: watched('yes') }));
   expect(store.run((tx) => scaleService(tx, { service: id, replicas: 2 })).spec.mode).toMatchObject({
@@ -159,16 +149,6 @@ test('an invalid label that an older version stored does not block other changes
 });
 
 const WEBHOOK = { secret: 's', owner: { kind: 'local', actor: 'local:root', name: 'root' } } as const;
-
-test('watches and webhooks require new managers', () => {
-  create(specOf('app:1'));
-  addOldManager();
-  const setLabel = (tx: WriteTx): unknown => updateService(tx, { service: 'web', spec: watched('5m') });
-  expect(store.errorOf(setLabel)).toMatch(/image watches require a newer version/);
-  expect(store.errorOf((tx) => createWebhook(tx, current(), WEBHOOK, store))).toMatch(
-    /webhooks require a newer/,
-  );
-});
 
 test('a service has at most one webhook, which is removed with it', () => {
   create(specOf('app:1'));

@@ -5,14 +5,12 @@ import {
   replicationSettingsOf,
   wantsVolumeSet,
 } from '@skep/model/replication';
-import type { ReadTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { volumeTitle } from '../volumes/warnings-context.ts';
 import { invalidField } from './env.ts';
 
 /** @throws SwarmError if the labels for standbys and for the size limit cannot have their effect. */
-export function assertReplication(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
+export function assertReplication(spec: ServiceSpec): void {
   if (!wantsVolumeSet(spec.labels)) {
     return;
   }
@@ -20,10 +18,6 @@ export function assertReplication(spec: ServiceSpec, tx: ReadTx, stored: Service
   const problem = problemOf(spec);
   if (problem !== undefined) {
     throw invalidField(`labels.${label}`, `label ${label}: ${problem}`);
-  }
-  // A manager that is still joining must not block changes to a service that already has the label.
-  if (!wantsVolumeSet(stored?.labels)) {
-    assertManagersSupport(tx, 'replication', 'replicated volumes and size limits');
   }
 }
 

@@ -75,17 +75,6 @@ test('a node cannot reserve a range', () => {
   expect(() => create({ publishedPort: 80 })).not.toThrow();
 });
 
-test('an older manager keeps its ports, and blocks the setting', () => {
-  store.addNode('old');
-  const manager = { raftId: 2, addr: '[fd00::2]:12377', apiUrl: 'https://10.1.0.2:443', level: 7 };
-  store.run((tx) =>
-    tx.patch('node', 'old', { manager: { ...manager, isLeader: false, reachability: 'reachable' } }),
-  );
-  expect(() => create({ publishedPort: 12_377 })).toThrow('listen-addr');
-  expect(() => create({ publishedPort: 443 })).toThrow('api-addr');
-  expect(() => reserve('22')).toThrow('require a newer version');
-});
-
 test('a service that already has a reserved port can be updated, but cannot add another', () => {
   const { id } = create({ publishedPort: 9000 });
   addNode('n2', 'api=9000/tcp');

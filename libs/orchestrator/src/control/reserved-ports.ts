@@ -16,12 +16,12 @@ import type { ReadTx } from '@skep/store';
 
 import { hasStaticPort } from '../allocator/ports.ts';
 import { knownReservations, type KnownReservation } from '../allocator/reserved-ports.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
 import { specsHoldingPorts } from '../tasks/good-revision.ts';
 import { invalidField } from './env.ts';
 
-export type PortFields = Pick<Cluster, 'reservedPorts' | 'portTakeoverDelayMs' | 'strictNodeAddresses'>;
+type PortSetting = 'reservedPorts' | 'portTakeoverDelayMs' | 'strictNodeAddresses';
+export type PortFields = { readonly [K in PortSetting]?: Cluster[K] | undefined };
 
 /**
  * Rejects a published port that is reserved on a node that would serve it. A service keeps the ports that it already
@@ -98,15 +98,9 @@ export function assertNotPublished(tx: ReadTx, path: string, ranges: readonly Po
 }
 
 /** Validates the port settings of a cluster update, and returns those that it sets. */
-export function portSettings(tx: ReadTx, fields: PortFields): PortFields {
+export function portSettings(tx: ReadTx, fields: PortFields): Partial<Pick<Cluster, PortSetting>> {
   const { reservedPorts, portTakeoverDelayMs, strictNodeAddresses } = fields;
-  if (strictNodeAddresses !== undefined) {
-    assertManagersSupport(tx, 'nodeAddresses', 'strict node addresses');
-  }
-  if ((reservedPorts ?? portTakeoverDelayMs) === undefined) {
-    return defined({ strictNodeAddresses });
-  }
-  assertManagersSupport(tx, 'storedReservedPorts', 'reserved ports and the port takeover delay');
+
   const added = (reservedPorts ?? []).filter((text) => tx.cluster()?.reservedPorts?.includes(text) !== true);
   assertNotPublished(
     tx,

@@ -8,10 +8,9 @@ import {
   type Service,
   type ServiceSpec,
 } from '@skep/model';
-import type { ReadTx, WriteTx } from '@skep/store';
+import type { WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
-import { isExtendedCron, nextTick } from '../schedules/cron.ts';
+import { nextTick } from '../schedules/cron.ts';
 import { scheduleLabelProblem, scheduleLabelsOf, scheduleSettingsOf } from '../schedules/settings.ts';
 import { isActive } from '../tasks/slot.ts';
 import { invalidField } from './env.ts';
@@ -23,10 +22,10 @@ const isSameSchedule = (a: Labels, b: Labels): boolean =>
   isDeepEqual(scheduleLabelsOf(a), scheduleLabelsOf(b));
 
 /**
- * Validates the schedule labels. Unchanged labels pass, because older versions accepted any value.
- * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
+ * Validates the schedule labels. Unchanged labels pass; see `assertRules`.
+ * @throws SwarmError `invalid_argument`.
  */
-export function assertSchedule(tx: ReadTx, spec: ServiceSpec, before: Service | undefined): void {
+export function assertSchedule(spec: ServiceSpec, before: Service | undefined): void {
   if (isSameSchedule(spec.labels, before?.spec.labels)) {
     return;
   }
@@ -48,12 +47,11 @@ export function assertSchedule(tx: ReadTx, spec: ServiceSpec, before: Service | 
     );
   }
   if (hasSchedule) {
-    assertManagersSupport(tx, 'scheduledJobs', 'scheduled jobs');
-    assertExtendedCron(tx, spec.labels);
+    assertOneTimeZone(spec.labels);
   }
 }
 
-function assertExtendedCron(tx: ReadTx, labels: Labels = {}): void {
+function assertOneTimeZone(labels: Labels = {}): void {
   const text = labels[SCHEDULE_LABELS.cron] ?? '';
   const { timeZone } = splitCronZone(text);
   const labelled = labels[SCHEDULE_LABELS.timeZone];
@@ -62,9 +60,6 @@ function assertExtendedCron(tx: ReadTx, labels: Labels = {}): void {
       `labels.${SCHEDULE_LABELS.timeZone}`,
       `the schedule has two time zones, ${timeZone} and ${labelled}; remove one`,
     );
-  }
-  if (isExtendedCron(text)) {
-    assertManagersSupport(tx, 'extendedCron', 'schedules with @every, CRON_TZ or a step such as 5/15');
   }
 }
 

@@ -4,7 +4,6 @@ import { isPublicAddress } from '@skep/model/node-addresses';
 import type { Factor, PasskeyFactor, SecondFactorState, TotpFactor } from '@skep/model/second-factor';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { enrollmentPeriodOf, revokeSessions } from './access.ts';
 import { resolveUser } from './resolve.ts';
 
@@ -77,12 +76,8 @@ export function passkeysOf(user: User): PasskeyFactor[] {
   return user.secondFactor?.factors.filter((factor) => factor.type === 'passkey') ?? [];
 }
 
-/** @throws SwarmError `failed_precondition` while a manager is too old, `resource_exhausted`. */
+/** @throws SwarmError `resource_exhausted`. */
 export function assertCanAddFactor(tx: ReadTx, user: User, type: Factor['type']): void {
-  // A manager that was downgraded by hand must not lock out the users who have to enroll.
-  if (!mustEnroll(tx, user)) {
-    assertManagersSupport(tx, 'secondFactors', 'second factors');
-  }
   if (type === 'passkey' && passkeysOf(user).length >= PASSKEYS_MAX) {
     throw new SwarmError(
       'resource_exhausted',

@@ -5,7 +5,6 @@ import { settingValue } from '@skep/model/settings';
 import { VAULT_LABEL, type VaultConnection } from '@skep/model/vault';
 import { projectOf, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { runsOnce } from '../tasks/good-revision.ts';
 import type { ControlEnv } from './env.ts';
 import { liveTasksUsing, originalNameOf } from './payload-versions.ts';
@@ -52,7 +51,6 @@ export function retireSopsKeys(tx: WriteTx, project: string): void {
 
 /** Sets or removes the Vault connection of a project. Its secrets keep their values. */
 export function setVault(tx: WriteTx, project: string, vault: VaultConnection | undefined): void {
-  assertManagersSupport(tx, 'secretSources', 'secrets from Vault');
   updateProject(tx, project, { vault });
 }
 

@@ -1,8 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 
-import { levelOf, type ContainerSpec, type Service, type ServiceSpec } from '@skep/model';
+import type { ContainerSpec, Service, ServiceSpec } from '@skep/model';
 
-import { demandOf } from '../scheduler/demand.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { createPayload } from './payload.ts';
 import { rotatePayload } from './rotate-payload.ts';
@@ -39,16 +38,14 @@ test.each<[string, string, string[], string[]?]>([
   expect(error).not.toContain('hidden');
 });
 
-test('accepts the largest value, and schedules it only on a current agent', () => {
+test('accepts the largest value', () => {
   const service = create(specWith(`${'x'.repeat(131_068)}\r\n`, ['env:PW', 'pw'], { env: ['PWD=/'] }));
-  expect(demandOf(store.view, service, { spec: service.spec.task }).sessionLevel).toBe(
-    levelOf('secretVariables'),
-  );
+  expect(service.spec.task.container.secrets).toHaveLength(2);
 });
 
 test('a file may have any content, also under a name that starts with env:', () => {
   const service = create(specWith('\0\xff', ['/run/secrets/env:PW']));
-  expect(demandOf(store.view, service, { spec: service.spec.task }).sessionLevel).toBe(0);
+  expect(service.spec.task.container.secrets).toHaveLength(1);
 });
 
 test('rejects a config as a variable', () => {
@@ -57,19 +54,6 @@ test('rejects a config as a variable', () => {
   expect(() => create(specWith('x', [], { configs }))).toThrow(
     'config site cannot be an environment variable',
   );
-});
-
-test('rejects a variable while a manager is too old', () => {
-  const { id } = store.addNode('old', { role: 'manager' });
-  const manager = {
-    raftId: 2,
-    addr: '10.1.0.2:2377',
-    reachability: 'reachable',
-    isLeader: false,
-    level: 6,
-  } as const;
-  store.run((tx) => tx.patch('node', id, { manager }));
-  expect(() => create(specWith('x', ['env:PW']))).toThrow('require a newer version of Skep on all managers');
 });
 
 test('a rotation stores no value that a service could not take', () => {

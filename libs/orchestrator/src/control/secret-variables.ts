@@ -2,7 +2,6 @@ import type { ContainerSpec, Secret } from '@skep/model';
 import { secretVariableOf, variableNameProblem, variableValueProblem } from '@skep/model/secret-variables';
 import { servicesReferencing, type ReadTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { invalidField } from './env.ts';
 
 /** Half of the kernel's default limit for the arguments and the environment of a process. */
@@ -11,7 +10,7 @@ const TOTAL_BYTES_MAX = 1024 * 1024;
 /**
  * Validates the secrets that a container gets as environment variables. The references must be resolved. The node
  * checks the value of a template, after it has rendered it.
- * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
+ * @throws SwarmError `invalid_argument`.
  */
 export function assertSecretVariables(
   tx: ReadTx,
@@ -31,7 +30,6 @@ export function assertSecretVariables(
     if (variable === undefined || secret === undefined) {
       continue;
     }
-    assertManagersSupport(tx, 'storedSecretVariables', 'secrets as environment variables');
     const path = `task.container.secrets[${String(index)}]`;
     const nameProblem = variableNameProblem(variable);
     if (nameProblem !== undefined) {

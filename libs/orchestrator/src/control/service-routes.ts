@@ -6,7 +6,6 @@ import {
   formatDomain,
   hasAccessList,
   identityHeadersOf,
-  isMiddlewareLabel,
   isPredefinedNetwork,
   parseRoutes,
   proxySettingsOf,
@@ -20,7 +19,6 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertAccessEntries, countAccessEntries } from '../routes/access-entries.ts';
 import { basicAuthUsersOf } from '../routes/basic-auth-users.ts';
 import { bypassesOf } from '../routes/bypasses.ts';
@@ -42,7 +40,6 @@ const BYPASSES_SHOWN = 10;
 export function assertRoutes(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
   const routes = routesOf(spec);
   if (routes.length > 0) {
-    assertManagersSupport(tx, 'domains', 'domains');
     assertMiddleware(tx, spec);
     assertReachable(spec);
     routes.forEach((route) => assertBasicAuth(tx, spec, route));
@@ -63,10 +60,6 @@ function invalidLabel(label: string, problem: string): SwarmError {
 }
 
 function assertMiddleware(tx: ReadTx, spec: ServiceSpec): void {
-  const label = Object.keys(spec.labels ?? {}).find(isMiddlewareLabel);
-  if (label !== undefined) {
-    assertManagersSupport(tx, 'storedRouteMiddleware', `route options such as ${label}`);
-  }
   if (identityHeadersOf(routesOf(spec)).length > IDENTITY_HEADERS_MAX) {
     throw invalidField(
       'labels',
@@ -206,7 +199,7 @@ export function assertAccessLists(
     !isDeepEqual(listsOf(spec), current && listsOf(current)) &&
     routesOf(spec).some(hasAccessList)
   ) {
-    assertAccessEntries(tx, countAccessEntries(tx), countAccessEntries(tx, { id: ownId, spec }));
+    assertAccessEntries(countAccessEntries(tx), countAccessEntries(tx, { id: ownId, spec }));
   }
 }
 

@@ -19,15 +19,13 @@ import { isEnforced, labelProblems, settingValue } from '@skep/model/settings';
 import type { ReadTx } from '@skep/store';
 
 import { LEASE_MANAGERS_MIN, managerCount } from '../failover/leases.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
-import { TAKEOVER_LABEL } from '../routes/domain-handover.ts';
 import { versionRangeProblem } from '../tasks/version-range.ts';
 import { invalidField } from './env.ts';
 import { assertNetworkPolicy } from './network-policy.ts';
-import { skepLabelsOf, type NewerRule } from './newer-rules.ts';
 import { assertReadinessCheck } from './readiness-check.ts';
 import { assertReplication } from './replication-rules.ts';
 import { assertRouteLabels } from './service-routes.ts';
+import { skepLabelsOf, type SpecRule } from './spec-rules.ts';
 import { assertSleep, assertUpdateStrategy } from './strategy-rules.ts';
 
 const LABEL_FIELDS = [
@@ -36,8 +34,7 @@ const LABEL_FIELDS = [
 ] as const;
 
 /**
- * Validates each label against the registry. A value that an `accepted` spec has passes, because earlier versions
- * stored any label.
+ * Validates each label against the registry. A value that an `accepted` spec has passes; see `assertRules`.
  * @throws SwarmError `invalid_argument`.
  */
 export function assertSettings(spec: ServiceSpec, accepted: readonly ServiceSpec[]): void {
@@ -55,13 +52,13 @@ export function assertSettings(spec: ServiceSpec, accepted: readonly ServiceSpec
   }
 }
 
-/** Returns the rules between a setting and the rest of the spec, or the version of the managers. */
-export function settingRules(tx: ReadTx, stored: ServiceSpec | undefined): NewerRule[] {
+/** Returns the rules between a setting and the rest of the spec. */
+export function settingRules(tx: ReadTx, stored: ServiceSpec | undefined): SpecRule[] {
   const rules = [
     assertMeshPorts,
     assertPeerDiscovery,
     assertReadinessCheck,
-    assertTakeover,
+
     assertAtMostOnce,
     assertAutomaticFailover,
     assertReplication,
@@ -85,13 +82,7 @@ function assertMeshPorts({ labels, endpoint }: ServiceSpec): void {
   }
 }
 
-function assertTakeover({ labels }: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
-  if (![undefined, stored?.labels?.[TAKEOVER_LABEL]].includes(labels?.[TAKEOVER_LABEL])) {
-    assertManagersSupport(tx, 'domainHandovers', 'domain takeovers');
-  }
-}
-
-function assertPeerDiscovery(spec: ServiceSpec, tx: ReadTx): void {
+function assertPeerDiscovery(spec: ServiceSpec): void {
   if (!hasPeerDiscovery(spec)) {
     return;
   }
@@ -101,17 +92,11 @@ function assertPeerDiscovery(spec: ServiceSpec, tx: ReadTx): void {
       `peer discovery needs an overlay network; attach the service to one, or remove the label ${PEER_DISCOVERY_LABEL}`,
     );
   }
-  assertManagersSupport(tx, 'storedPeerDiscovery', 'services with peer discovery');
 }
 
-function assertAtMostOnce(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
-  if (!hasAtMostOnceLabel(spec)) {
-    return;
-  }
-  assertOnePerSlot(spec, AT_MOST_ONCE_LABEL);
-  // A manager that is still joining must not block changes to a service that already has the label.
-  if (!hasAtMostOnceLabel(stored ?? {})) {
-    assertManagersSupport(tx, 'failover', 'at-most-once services');
+function assertAtMostOnce(spec: ServiceSpec): void {
+  if (hasAtMostOnceLabel(spec)) {
+    assertOnePerSlot(spec, AT_MOST_ONCE_LABEL);
   }
 }
 
@@ -131,7 +116,6 @@ function assertAutomaticFailover(spec: ServiceSpec, tx: ReadTx, stored: ServiceS
       `automatic failover requires ${String(LEASE_MANAGERS_MIN)} managers, because its tasks stop when the quorum is lost, and the cluster has ${String(count)}; add managers with "swarm node promote", or remove the label ${FAILOVER_LABEL}`,
     );
   }
-  assertManagersSupport(tx, 'failover', 'services with automatic failover');
 }
 
 /** Rejects the settings that contradict a label which allows only one task per slot. */
@@ -152,7 +136,7 @@ function assertOnePerSlot(spec: ServiceSpec, label: string): void {
   }
 }
 
-function assertImageWatch({ labels, task }: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
+function assertImageWatch({ labels, task }: ServiceSpec, _tx: ReadTx, stored: ServiceSpec | undefined): void {
   const isChanged = labels?.[IMAGE_WATCH_LABEL] !== stored?.labels?.[IMAGE_WATCH_LABEL];
   if (!isChanged || settingValue(labels, IMAGE_WATCH_LABEL) === undefined) {
     return;
@@ -160,12 +144,11 @@ function assertImageWatch({ labels, task }: ServiceSpec, tx: ReadTx, stored: Ser
   if (taggedNameOf(task.container.image) === undefined) {
     throw invalidField('task.container.image', noTagMessage(task.container.image));
   }
-  assertManagersSupport(tx, 'redeploys', 'image watches');
 }
 
 function assertWatchOptions(
   { labels, task }: ServiceSpec,
-  tx: ReadTx,
+  _tx: ReadTx,
   stored: ServiceSpec | undefined,
 ): void {
   const changed = [IMAGE_RANGE_LABEL, IMAGE_ACTION_LABEL].find(
@@ -185,7 +168,6 @@ function assertWatchOptions(
   if (problem !== undefined) {
     throw invalidField(`labels.${IMAGE_RANGE_LABEL}`, problem);
   }
-  assertManagersSupport(tx, 'imageRanges', 'version ranges and notifications of the image watch');
 }
 
 export function noTagMessage(image: string): string {

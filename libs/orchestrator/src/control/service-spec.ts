@@ -1,7 +1,5 @@
 import { SwarmError, isDeepEqual } from '@skep/kernel';
 import {
-  hasCustomConfinement,
-  hasTmpfsOptions,
   addressesOverlap,
   describeLogDriverProblem,
   isNetworkMode,
@@ -20,14 +18,12 @@ import { ignoredEndpointOptions } from '@skep/model/ignored-options';
 import { volumeLabelError } from '@skep/model/settings';
 import { projectOf, projectState, type ReadTx } from '@skep/store';
 
-import { hasIpv6HostAddress, hasStaticPort, hostModePorts, needsIngress } from '../allocator/ports.ts';
-import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { hasStaticPort, hostModePorts, needsIngress } from '../allocator/ports.ts';
 import { specsHoldingPorts } from '../tasks/good-revision.ts';
 import { withTargetReplicas } from '../tasks/sidecars.ts';
 import { assertAutoscale } from './autoscale.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
-import { assertNewerRules, type NewerRule } from './newer-rules.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { assertPreStart } from './pre-start-checks.ts';
 import { assertOwnReferences, isSameProject } from './project-references.ts';
@@ -39,6 +35,7 @@ import { assertSecretVariables } from './secret-variables.ts';
 import { assertRoutes } from './service-routes.ts';
 import { assertSettings, settingRules } from './service-settings.ts';
 import { assertSidecarSpec } from './sidecar-checks.ts';
+import { assertRules, type SpecRule } from './spec-rules.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
 
 /**
@@ -57,15 +54,15 @@ export function resolveServiceSpec(
   assertSidecarSpec(tx, spec, stored);
   assertMounts(spec.task);
   assertContainer(spec.task);
-  assertPreStart(tx, spec.task.container);
+  assertPreStart(spec.task.container);
   assertMode(spec);
-  assertSchedule(tx, spec, stored);
+  assertSchedule(spec, stored);
   assertPorts(spec);
-  assertManagersCanStore(tx, spec);
+
   const retained = stored === undefined ? [] : retainedSpecs(stored);
   const accepted = isRollback === true ? [spec] : retained;
   assertSettings(spec, accepted);
-  assertNewerRules(newerRules(tx, stored?.spec), spec, accepted);
+  assertRules(specRules(tx, stored?.spec), spec, accepted);
   assertPortsFree(tx, spec, ownId);
   assertPortsNotReserved(tx, spec, stored?.spec);
   if (needsIngress(spec) && tx.ingressNetwork() === undefined) {
@@ -81,29 +78,11 @@ export function resolveServiceSpec(
   assertStaysInQuarantine(tx, resolved, stored);
   assertSecretVariables(tx, resolved.task.container);
   assertRoutes(tx, resolved, ownId);
-  assertAutoscale(tx, resolved, stored?.spec);
+  assertAutoscale(resolved, stored?.spec);
   return withTargetReplicas(tx, resolved);
 }
 
-function assertManagersCanStore(tx: ReadTx, spec: ServiceSpec): void {
-  if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
-    assertManagersSupport(tx, 'staticAddresses', 'ports published on a specific host IP');
-  }
-  if (hasIpv6HostAddress(spec)) {
-    assertManagersSupport(tx, 'storedIpv6', 'ports published on an IPv6 address');
-  }
-  if (hasTmpfsOptions(spec.task.container)) {
-    assertManagersSupport(tx, 'storedContainerOptions', 'tmpfs options');
-  }
-  if (hasCustomConfinement(spec.task.container)) {
-    assertManagersSupport(tx, 'storedContainerOptions', 'AppArmor profiles and unconfined system paths');
-  }
-  if (spec.task.container.imageMounts !== undefined) {
-    assertManagersSupport(tx, 'storedContainerOptions', 'image mounts');
-  }
-}
-
-function newerRules(tx: ReadTx, stored: ServiceSpec | undefined): NewerRule[] {
+function specRules(tx: ReadTx, stored: ServiceSpec | undefined): SpecRule[] {
   return [
     {
       input: ({ task }) => task.container.mounts,
@@ -136,7 +115,7 @@ function assertMounts(task: TaskSpec): void {
   }
 }
 
-/** Earlier versions accepted any driver. A service keeps such a mount, so that it can still be scaled or updated. */
+/** A mount that the service already has passes, also when its other mounts change. */
 function assertVolumeDrivers(task: TaskSpec, stored: TaskSpec | undefined): void {
   task.container.mounts?.forEach(({ volume }, index) => {
     const path = `task.container.mounts[${String(index)}].volume`;

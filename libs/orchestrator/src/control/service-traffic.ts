@@ -11,7 +11,6 @@ import { LISTENING_PORTS_MAX, PORT_READINESS_LABEL } from '@skep/model/port-read
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { isAllocationOf } from '../allocator/ports.ts';
-import { canHandOverDomains } from '../nodes/manager-level.ts';
 import { prefersStartFirst } from '../routes/default-order.ts';
 import { nextHandover } from '../routes/domain-handover.ts';
 import { tcpPortsOf } from '../routes/expected-ports.ts';
@@ -33,8 +32,7 @@ export function trafficFields(
   before?: Service,
   isRollback = false,
 ): Pick<Service, 'handover' | 'prefersStartFirst'> {
-  const next = nextHandover(tx, spec, before, isRollback);
-  const handover = next && canHandOverDomains(tx) ? next : undefined;
+  const handover = nextHandover(tx, spec, before, isRollback);
   return defined({
     handover,
     prefersStartFirst: prefersStartFirst(tx, { spec, handover, lastGood: before?.lastGood }),
@@ -95,8 +93,8 @@ export function assertTargetsListen(tx: ReadTx, service: Service, spec: ServiceS
 }
 
 /**
- * Frees the ports of `spec` that another service keeps only for its last good revision. Scripts for earlier versions reuse a
- * port right after its removal, so this applies without port readiness, unless that service's release has failed.
+ * Frees the ports of `spec` that another service keeps only for its last good revision. Without port readiness, a port
+ * can be reused right after its removal, unless that service's release has failed.
  */
 export function freeRetainedPorts(tx: WriteTx, spec: ServiceSpec): void {
   const wanted = tx.cluster()?.portReadiness === true ? [] : (spec.endpoint?.ports ?? []);

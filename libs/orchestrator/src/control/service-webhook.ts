@@ -2,7 +2,6 @@ import { SwarmError } from '@skep/kernel';
 import type { Service, ServiceWebhook } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import type { ControlEnv } from './env.ts';
 
 type WebhookInput = Pick<ServiceWebhook, 'secret' | 'owner'>;
@@ -12,7 +11,7 @@ export function webhookOf(tx: ReadTx, { webhookId }: Service): ServiceWebhook | 
   return webhookId === undefined ? undefined : tx.get('serviceWebhook', webhookId);
 }
 
-/** @throws SwarmError `already_exists`, or `failed_precondition` while a manager is too old. */
+/** @throws SwarmError `already_exists`. */
 export function createWebhook(
   tx: WriteTx,
   service: Service,
@@ -29,7 +28,7 @@ export function createWebhook(
   return attachWebhook(tx, service, input, env);
 }
 
-/** Replaces the secret and the owner. @throws SwarmError `not_found`, or `failed_precondition` while a manager is too old. */
+/** Replaces the secret and the owner. @throws SwarmError `not_found`. */
 export function rotateWebhook(
   tx: WriteTx,
   service: Service,
@@ -59,9 +58,8 @@ export function requireWebhook(tx: ReadTx, service: Service): ServiceWebhook {
   return webhook;
 }
 
-/** The write to the service makes concurrent changes conflict, because writes of an ignorable kind have no conditions. */
+/** The write to the service makes concurrent changes conflict. */
 function attachWebhook(tx: WriteTx, service: Service, input: WebhookInput, env: ControlEnv): ServiceWebhook {
-  assertManagersSupport(tx, 'redeploys', 'redeploy webhooks');
   const id = env.newId();
   tx.patch('service', service.id, { webhookId: id }, { when: { pendingDelete: null } });
   return tx.create('serviceWebhook', { ...input, id });

@@ -135,7 +135,7 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   const limited = isRollback ? requested : withDefaultLimits(tx, requested, service.spec);
   const spec = withCount(resolveServiceSpec(tx, limited, service.id, isRollback), service.spec);
   assertAccessLists(tx, spec, { ownId: service.id, isStackDeploy });
-  const record = origin === 'rollback' ? rollbackRecord(tx, service, spec) : {};
+  const record = origin === 'rollback' ? rollbackRecord(service, spec) : {};
   if (isRollback) {
     admissionNotes(tx).isRollback = true;
   } else {
@@ -308,7 +308,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
     ...wakeFields(service, tx.nowMs),
     ...revisionFields(tx, service, { spec, specVersion }),
     declaredRestrictions,
-    ...rollbackRecord(tx, service, spec),
+    ...rollbackRecord(service, spec),
     ...runAfterChange(service, { spec, specVersion }, { isRollback: true }),
     changedFrom: service.version,
     spec,

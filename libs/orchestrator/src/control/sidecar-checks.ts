@@ -3,7 +3,6 @@ import { STACK_LABEL, sidecarTargetOf, type Service, type ServiceSpec } from '@s
 import { sidecarProblemOf, targetProblemOf } from '@skep/model/sidecar-rules';
 import type { ReadTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { dependencyIdsOf } from '../reconciler/reconcile-stopped.ts';
 import { targetServiceOf } from '../tasks/sidecars.ts';
 import { invalidField } from './env.ts';
@@ -22,7 +21,6 @@ export function assertSidecarSpec(tx: ReadTx, spec: ServiceSpec, stored: Service
     );
   }
   if (name !== undefined) {
-    assertManagersSupport(tx, 'storedSidecars', 'sidecars (network_mode: service:NAME)');
     const problem = sidecarProblemOf(spec, name);
     if (problem !== undefined) {
       throw invalidField(problem.path, problem.message);

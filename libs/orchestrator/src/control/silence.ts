@@ -2,13 +2,11 @@ import { SwarmError } from '@skep/kernel';
 import { SILENCES_MAX, activeSilences, type Silence } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { requireCluster } from './cluster.ts';
 import { changedFromOf } from './env.ts';
 
 /** Adds a silence, and drops those that have expired. @throws SwarmError `resource_exhausted`. */
 export function createSilence(tx: WriteTx, silence: Silence): Silence {
-  assertManagersSupport(tx, 'silences', 'silences');
   const active = activeSilences(requireCluster(tx).silences, silence.createdAtMs);
   if (active.length >= SILENCES_MAX) {
     throw new SwarmError(

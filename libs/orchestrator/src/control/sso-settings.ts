@@ -2,7 +2,6 @@ import { SwarmError, defined } from '@skep/kernel';
 import { type SsoOptions, type SsoSettings } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { requireCluster } from './cluster.ts';
 import { changedFromOf, invalidField } from './env.ts';
 
@@ -37,9 +36,8 @@ export function requireSso(tx: ReadTx): SsoSettings {
   return sso;
 }
 
-/** @throws SwarmError `invalid_argument` that names the field, `failed_precondition` while a manager is too old. */
+/** @throws SwarmError `invalid_argument` that names the field. */
 export function setSso(tx: WriteTx, changes: SsoChanges): SsoSettings {
-  assertManagersSupport(tx, 'singleSignOn', 'single sign-on settings');
   const cluster = requireCluster(tx);
   const previous = cluster.sso;
   const { issuer, clientId, caPem, encryptedClientSecret, ...rest } = {

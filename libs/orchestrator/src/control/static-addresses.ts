@@ -2,7 +2,6 @@ import type { SwarmError } from '@skep/kernel';
 import { isIpv6Pool, staticAddressProblem, type Network, type ServiceSpec } from '@skep/model';
 import { projectOf, projectState, type Owner, type ReadTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { invalidField } from './env.ts';
 
 /**
@@ -14,7 +13,6 @@ export function assertStaticAddresses(tx: ReadTx, spec: ServiceSpec, ownId: stri
     if (ipv4Address === undefined) {
       return;
     }
-    assertManagersSupport(tx, 'staticAddresses', 'static IP addresses for services');
     const invalidAddress = (reason: string): SwarmError =>
       invalidField(
         `task.networks[${String(index)}].ipv4Address`,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { isSwarmError } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
 
-import { TestStore, aSpec } from '../testing/test-store.ts';
+import { aSpec } from '../testing/test-store.ts';
 import { assertSleep, assertUpdateStrategy } from './strategy-rules.ts';
 
 const [STRATEGY, STEPS, KEEP, TEST_DOMAIN] = [
@@ -27,10 +27,10 @@ const port = (publishMode: 'host' | 'ingress'): Partial<ServiceSpec> => ({
   endpoint: { ports: [{ protocol: 'tcp', targetPort: 80, publishedPort: 8080, publishMode }] },
 });
 
-function errorOf(spec: ServiceSpec, store = new TestStore(), stored?: ServiceSpec): unknown {
+function errorOf(spec: ServiceSpec): unknown {
   try {
-    assertUpdateStrategy(spec, store.view, stored);
-    assertSleep(spec, store.view, stored);
+    assertUpdateStrategy(spec);
+    assertSleep(spec);
     return undefined;
   } catch (error) {
     return isSwarmError(error) ? { code: error.code, message: error.message, fields: error.fields } : error;
@@ -81,19 +81,4 @@ test.each<[string, Record<string, string>, Partial<ServiceSpec>?]>([
   ['sleep that is turned off', { [SLEEP]: 'off' }, GLOBAL],
 ])('accepts %s', (_, labels, changes = {}) => {
   expect(errorOf(aSpec('web', { labels, ...changes }))).toBeUndefined();
-});
-
-test.each([CANARY, SLEEPY])('an older manager prevents only the first use of %j', (labels) => {
-  const store = new TestStore();
-  store.addNode('old', { role: 'manager' });
-  store.run((tx) =>
-    tx.patch('node', 'old', {
-      manager: { raftId: 1, addr: '10.1.0.1:2377', level: 1, reachability: 'reachable', isLeader: true },
-    }),
-  );
-  const spec = aSpec('web', { labels });
-  expect([errorOf(spec, store), errorOf(spec, store, spec)]).toMatchObject([
-    { code: 'failed_precondition' },
-    undefined,
-  ]);
 });

@@ -10,9 +10,7 @@ import {
   TEST_DOMAIN_LABEL,
   updateStrategyOf,
 } from '@skep/model/update-strategy';
-import type { ReadTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { invalidField } from './env.ts';
 
 function reject(label: string, problem: string): never {
@@ -45,7 +43,7 @@ function overlapProblem(spec: ServiceSpec): string | undefined {
 }
 
 /** Validates the labels of canary and blue-green updates. @throws SwarmError `invalid_argument`. */
-export function assertUpdateStrategy(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
+export function assertUpdateStrategy(spec: ServiceSpec): void {
   const strategy = updateStrategyOf(spec);
   const unused = [...(strategy?.type === 'canary' ? [] : CANARY_LABELS), ...(strategy ? [] : STAGE_LABELS)];
   const stray = unused.find((label) => spec.labels?.[label] !== undefined);
@@ -69,9 +67,6 @@ export function assertUpdateStrategy(spec: ServiceSpec, tx: ReadTx, stored: Serv
     reject(STRATEGY_LABEL, problem);
   }
   assertTestDomain(strategy.testDomain, hosts);
-  if (stored === undefined || updateStrategyOf(stored) === undefined) {
-    assertManagersSupport(tx, 'stagedUpdates', 'canary and blue-green updates');
-  }
 }
 
 function assertTestDomain(host: string | undefined, hosts: readonly string[]): void {
@@ -87,7 +82,7 @@ function assertTestDomain(host: string | undefined, hosts: readonly string[]): v
 }
 
 /** Validates the labels of a service that sleeps. @throws SwarmError `invalid_argument`. */
-export function assertSleep(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
+export function assertSleep(spec: ServiceSpec): void {
   const { labels = {} } = spec;
   if (labels[SLEEP_TIMEOUT_LABEL] !== undefined && labels[SLEEP_LABEL] === undefined) {
     reject(
@@ -101,9 +96,6 @@ export function assertSleep(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec |
   const problem = sleepProblem(spec);
   if (problem !== undefined) {
     reject(SLEEP_LABEL, problem);
-  }
-  if (stored === undefined || sleepAfterMsOf(stored) === undefined) {
-    assertManagersSupport(tx, 'sleep', 'services that sleep');
   }
 }
 

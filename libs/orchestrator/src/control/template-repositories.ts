@@ -2,7 +2,6 @@ import { SwarmError, closest, didYouMean } from '@skep/kernel';
 import { TEMPLATE_REPOSITORIES_MAX, type TemplateRepository } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { requireCluster } from './cluster.ts';
 import { changedFromOf } from './env.ts';
 
@@ -23,9 +22,8 @@ export function requireTemplateRepository(tx: ReadTx, name: string): TemplateRep
   return found;
 }
 
-/** @throws SwarmError if the name is taken, the limit is reached, or a manager is too old. */
+/** @throws SwarmError if the name is taken or the limit is reached. */
 export function assertCanAddTemplateRepository(tx: ReadTx, name: string): void {
-  assertManagersSupport(tx, 'templateRepositories', 'template repositories');
   const repositories = templateRepositoriesOf(tx);
   if (repositories.some((each) => each.name === name)) {
     const message = `template repository "${name}" already exists; use another name, or remove it first`;
@@ -54,7 +52,6 @@ export function removeTemplateRepository(tx: WriteTx, name: string): void {
   );
 }
 
-/** An empty list is omitted, so that the cluster object has the form that older versions know. */
 function store(tx: WriteTx, repositories: readonly TemplateRepository[]): void {
   const cluster = requireCluster(tx);
   const { templateRepositories: _previous, ...rest } = cluster;

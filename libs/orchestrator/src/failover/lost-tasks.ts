@@ -10,7 +10,6 @@ import {
   isSuspended,
   runsInProgress,
   slotOrNodeOf,
-  supports,
   type Node,
   type Service,
   type Task,
@@ -32,10 +31,10 @@ import { runsAtMostOnce } from './start-gates.ts';
 
 /** A running replacement is drained only after the node has been back this long, in case it disappears again. */
 const STABLE_MS = 3_000;
-/** How long a returned node has to report a task. Agents before 0.4.0 report only changes, so that wait always expires. */
-const REPORT_TIMEOUT_MS = { current: 30_000, legacy: 5_000 } as const;
+/** How long a returned node has to report a task.  */
+const REPORT_TIMEOUT_MS = 30_000;
 
-type LostInput = Pick<ReconcileInput, 'service' | 'tasks' | 'nowMs' | 'eviction' | 'canKeepLost'>;
+type LostInput = Pick<ReconcileInput, 'service' | 'tasks' | 'nowMs' | 'eviction'>;
 
 /** A lost task, with the other tasks of its slot and job run. */
 interface Contest {
@@ -124,13 +123,12 @@ function verdictAfterReturn(
   // The time repair ignores up to a minute of skew, which is too long to keep a task without traffic.
   const isBackFor = (durationMs: number): boolean =>
     nowMs >= sinceMs + durationMs || nowMs < sinceMs - durationMs;
-  const reportsAll = supports(node, 'lostTasks');
-  const timeoutMs = REPORT_TIMEOUT_MS[reportsAll ? 'current' : 'legacy'];
-  if (isStatusStale(task.status) && !isBackFor(timeoutMs)) {
-    return sinceMs + timeoutMs;
+
+  if (isStatusStale(task.status) && !isBackFor(REPORT_TIMEOUT_MS)) {
+    return sinceMs + REPORT_TIMEOUT_MS;
   }
   // A task that its node has not confirmed may have ended with a reboot, so it displaces no replacement.
-  const isUnconfirmed = reportsAll && isStatusStale(task.status);
+  const isUnconfirmed = isStatusStale(task.status);
   const serving = rivals.filter(isServingTask);
   if (serving.length === 0) {
     return isUnconfirmed && rivals.some(isStarting)
@@ -197,8 +195,8 @@ const isStarting = (task: Task): boolean =>
 
 const isSuccessor = (other: Task, lost: Task): boolean => byNewest(other, lost) < 0;
 
-/** Whether the task would have been stopped on a healthy node too, or an older manager could not handle it. */
-function isObsolete(task: Task, { service, eviction, canKeepLost }: LostInput): boolean {
+/** Whether the task would have been stopped on a healthy node too. */
+function isObsolete(task: Task, { service, eviction }: LostInput): boolean {
   const runs =
     service.schedule === undefined
       ? [service.jobIteration ?? 0]
@@ -207,8 +205,7 @@ function isObsolete(task: Task, { service, eviction, canKeepLost }: LostInput): 
     service.pendingDelete === true ||
     isSuspended(service) ||
     !runs.includes(task.jobIteration ?? 0) ||
-    eviction?.(task) !== undefined ||
-    canKeepLost?.() !== true
+    eviction?.(task) !== undefined
   );
 }
 

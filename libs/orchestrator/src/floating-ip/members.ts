@@ -1,5 +1,5 @@
 import { containsIp, defined, parseIp, parsePrefix, requireIp, type IpPrefix } from '@skep/kernel';
-import { HOST_NETWORKS_LABEL, isProxyNode, proxySettingsOf, supports, type Node } from '@skep/model';
+import { HOST_NETWORKS_LABEL, isProxyNode, proxySettingsOf, type Node } from '@skep/model';
 import {
   FLOATING_IP_MEMBERS_MAX,
   SERVER_ID_LABEL,
@@ -46,10 +46,7 @@ export function attachmentTo(
 export function exclusionOf(
   node: Node,
   { address, hook }: Settings,
-): 'outdated' | 'noServerId' | 'otherSubnet' | undefined {
-  if (!supports(node, 'floatingIp')) {
-    return 'outdated';
-  }
+): 'noServerId' | 'otherSubnet' | undefined {
   if (hook !== undefined) {
     return serverIdOf(node) === undefined ? 'noServerId' : undefined;
   }

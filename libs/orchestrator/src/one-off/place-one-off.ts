@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { isNodeLocal, levelOf, type Service, type Task } from '@skep/model';
+import { isNodeLocal, type Service, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
@@ -18,8 +18,6 @@ interface Request {
   readonly task: Omit<PlacedTask, 'nodeId'>;
   /** The node that the user selected. */
   readonly nodeId: string | undefined;
-  /** The minimum session level of the node's agent, if the task needs more than `swarm run`. */
-  readonly sessionLevel?: number;
 }
 
 /**
@@ -59,18 +57,14 @@ export function placeOneOff(tx: WriteTx, request: Request, index = new VolumeInd
 
 const hasCopy = (index: VolumeIndex, name: string): boolean => index.copies(name).length > 0;
 
-function demandFor(
-  tx: WriteTx,
-  { service, task, sessionLevel }: Request,
-  nodeId: string | undefined,
-): Demand {
+function demandFor(tx: WriteTx, { service, task }: Request, nodeId: string | undefined): Demand {
   return {
     ...demandOf(tx, service, task),
     serviceId: task.id,
     hostPorts: [],
     hostAddresses: [],
     maxReplicasPerNode: 0,
-    sessionLevel: sessionLevel ?? levelOf('oneOffStreams'),
+
     ...(nodeId === undefined ? {} : { among: (id: string) => id === nodeId }),
   };
 }

@@ -1,7 +1,6 @@
 import { defined } from '@skep/kernel';
 import {
   hasAutomaticFailover,
-  levelOf,
   stepContainerOf,
   type PreStartStep,
   type Service,
@@ -73,11 +72,7 @@ export function newStepTask(
   { newId, allocator, volumes }: StepContext,
 ): NewObject<Task> {
   const task = { id: newId(), spec: specOf(service, step), slot: firstSlotOf(tx, service) };
-  const { nodeId } = placeOneOff(
-    tx,
-    { service, task, nodeId: undefined, sessionLevel: levelOf('preStart') },
-    volumes,
-  );
+  const { nodeId } = placeOneOff(tx, { service, task, nodeId: undefined }, volumes);
   return defined<NewObject<Task>>({
     ...task,
     nodeId,

@@ -10,6 +10,7 @@ const DIGEST = `sha256:${'1'.repeat(64)}`;
 
 test('a service stops following its tag when its project gets signing keys', () => {
   const store = new TestStore();
+  store.configure({ pinDigests: false });
   const { id } = store.run((tx) => createService(tx, aSpec('web'), store));
   const service = () => store.view.get('service', id)!;
   const task = () => ({

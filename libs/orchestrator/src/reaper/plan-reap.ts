@@ -8,7 +8,6 @@ export const ORPHAN_AFTER_MS = 24 * 3600 * 1000;
 
 /**
  * How long a terminated task stays visible after it is marked for removal, so that clients can read its final state.
- * Through an agent before 0.4.0, `docker stack rm --detach=false` hangs without this delay.
  */
 const REMOVAL_DELAY_MS = 1000;
 /** Deletion times are rounded up to this step, so that deletions are batched. */

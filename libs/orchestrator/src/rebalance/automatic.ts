@@ -7,7 +7,6 @@ import {
 } from '@skep/model/rebalance';
 import type { ReadTx } from '@skep/store';
 
-import { canRebalance } from '../nodes/manager-level.ts';
 import { planRebalance } from './plan.ts';
 
 const HOUR_MS = 3_600_000;
@@ -57,7 +56,7 @@ export function planAutomatic(tx: ReadTx, nowMs: number): readonly PlannedMove[]
   const budget = state.settings.maxPerHour - recentStarts(state, nowMs).length;
   const isRecovering = tx.list('cluster')[0]?.recovery !== undefined;
   const isBusy = state.run?.state === 'running';
-  if (!state.settings.isAutomatic || isBusy || budget <= 0 || isRecovering || !canRebalance(tx)) {
+  if (!state.settings.isAutomatic || isBusy || budget <= 0 || isRecovering) {
     return [];
   }
   const blocked = new Set(blockingFailures(tx, state, nowMs).map(({ serviceId }) => serviceId));

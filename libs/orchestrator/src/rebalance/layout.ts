@@ -1,4 +1,4 @@
-import { levelOf, type Service, type Task } from '@skep/model';
+import type { Service, Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { demandOf, type Demand } from '../scheduler/demand.ts';
@@ -7,10 +7,9 @@ import type { NodeInfo } from '../scheduler/node-info.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { attributeReader } from '../scheduler/spread.ts';
 
-/** The scheduler's requirements for a task that moves. Its new node must report anonymous volumes. */
+/** The scheduler's requirements for a task that moves.  */
 export function moveDemandOf(tx: ReadTx, nodes: NodeSet, service: Service): Demand {
-  const demand = nodes.withAddressHolders(demandOf(tx, service, { spec: service.spec.task }));
-  return { ...demand, sessionLevel: Math.max(demand.sessionLevel, levelOf('anonymousVolumeStatus')) };
+  return nodes.withAddressHolders(demandOf(tx, service, { spec: service.spec.task }));
 }
 
 /** The branches of each node, shared by the services that have the same preferences. */

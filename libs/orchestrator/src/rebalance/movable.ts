@@ -3,7 +3,6 @@ import {
   isSuspended,
   rebalanceChoiceOf,
   runsOncePerSlot,
-  supports,
   type Service,
   type Task,
 } from '@skep/model';
@@ -121,5 +120,5 @@ export function taskStayReason(tx: ReadTx, task: Task): string | undefined {
   if (node?.status.state !== 'ready' || node.spec.availability !== 'active') {
     return 'nodeInactive';
   }
-  return supports(node, 'anonymousVolumeStatus') ? undefined : 'nodeOutdated';
+  return undefined;
 }

@@ -155,7 +155,7 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
     'service',
     service.id,
     {
-      ...rollbackRecord(tx, service, previousSpec),
+      ...rollbackRecord(service, previousSpec),
       ...runAfterChange(
         tx.get('service', service.id) ?? service,
         { spec: previousSpec, specVersion },

@@ -156,13 +156,12 @@ function isOnDrainedNode({ nodeId = '' }: Task, input: ReconcileInput): boolean 
 }
 
 /** The rollout policy is `stop-first` for services that write to a volume. */
-function startsFirst(task: Task, { service, eviction, canOverlap }: ReconcileInput): boolean {
+function startsFirst(task: Task, { service, eviction }: ReconcileInput): boolean {
   return (
     service.spec.mode.type === 'replicated' &&
     rolloutPolicy(service).order === 'start-first' &&
     isReplaceable(service) &&
-    eviction?.(task) === undefined &&
-    canOverlap?.() === true
+    eviction?.(task) === undefined
   );
 }
 

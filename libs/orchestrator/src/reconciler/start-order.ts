@@ -20,7 +20,6 @@ import {
 import { passesReadiness } from '@skep/model/readiness-check';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { canStoreRolloutState } from '../nodes/manager-level.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
 import { targetServiceOf } from '../tasks/sidecars.ts';
 import { needsUnfinishedRun } from '../tasks/skipped-run.ts';
@@ -291,7 +290,7 @@ function directFailure(
 
 /** Stores what a service waits for, so that clients and alerts can report it, and records an event for a new failure. */
 export function recordWait(tx: WriteTx, service: Service, wait: DependencyWait | undefined): void {
-  if (isDeepEqual(service.waitingFor, wait) || !canStoreRolloutState(tx)) {
+  if (isDeepEqual(service.waitingFor, wait)) {
     return;
   }
   const { id, spec, specVersion } = service;

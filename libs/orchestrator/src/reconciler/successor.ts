@@ -152,7 +152,7 @@ export function replaceEvicted(
   const isReachable = unfit !== 'gone' && unfit !== 'down';
   const isForVolume = typeof unfit !== 'string';
   const reason = isForVolume ? unfit : unfitReason(unfit, node, input.service);
-  const isLost = unfit === 'down' && input.canKeepLost?.() === true;
+  const isLost = unfit === 'down';
   plan.stop.push({ taskId: task.id, desiredState: 'shutdown', reason, ...(isLost ? { isLost } : {}) });
   // A task of a global service is not rescheduled on another node.
   if (!isForVolume && (slot.nodeId !== undefined || !isReplaceable(serviceOfTask(input.service, task)))) {

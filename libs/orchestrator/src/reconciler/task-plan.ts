@@ -136,10 +136,7 @@ export interface ReconcileInput {
   readonly isAwaited?: () => boolean;
   /** For a stopped service: whether it must keep its tasks, because services that depend on it still run. */
   readonly hasRunningDependents?: () => boolean;
-  /** Whether a draining task may overlap with its replacement, which older managers cannot store. */
-  readonly canOverlap?: () => boolean;
-  /** Whether a task on a node that is down may be kept for adoption, which older managers cannot do. */
-  readonly canKeepLost?: () => boolean;
+
   /** Why a prepared task must not start; see `startGate`. */
   readonly startBlocker?: (task: Task) => TaskReason | undefined;
   readonly createMax: number;

@@ -234,11 +234,10 @@ function completeAfterMonitor(progress: readonly SlotProgress[], rollout: Rollou
     ({ failedTask, facts }) => failedTask !== undefined && !hasPassedMonitor(facts, rollout),
   );
   const operation = operationOf(rollout);
-  // The console of 0.2.0 matches the end of this message, including the word "places".
   const message =
     failing.length === 0
       ? `${operation} completed`
-      : `${operation} completed; new tasks failed in ${String(failing.length)} of ${String(progress.length)} places`;
+      : `${operation} completed; new tasks failed in ${String(failing.length)} of ${String(progress.length)} slots`;
   plan.updateStatus = defined({
     ...revisionRollbackField(rollout.service),
     state: rollout.isRollback ? 'rollback_completed' : 'completed',

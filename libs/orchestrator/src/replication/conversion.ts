@@ -2,7 +2,6 @@
 import {
   compareTaskStates,
   isUpdating,
-  supports,
   type Service,
   type VolumeSet,
   type VolumeSetProblem,
@@ -37,9 +36,7 @@ export function convert(
     return undefined;
   }
   const services = servicesOfSet(index, set);
-  const blocker = supports(tx.get('node', first.nodeId), 'volumeSets')
-    ? plain.map((copy) => transferBlockerOf(index, copy)).find((text) => text !== undefined)
-    : `${first.nodeName} runs a version of Skep that cannot replicate volumes; upgrade it`;
+  const blocker = plain.map((copy) => transferBlockerOf(index, copy)).find((text) => text !== undefined);
   const attempt = recentAttempt(tx, set, services);
   if (attempt?.phase === 'completed') {
     return undefined;

@@ -2,7 +2,6 @@ import { defined, isDeepEqual } from '@skep/kernel';
 import type { VolumeSet, VolumeSetProblem } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { managersWithout } from '../nodes/manager-level.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { convert } from './conversion.ts';
 import { failOver, leaveDrainedNode, type PromotionContext } from './promotion.ts';
@@ -29,9 +28,6 @@ export const usesVolumeSets = (tx: ReadTx): boolean =>
 
 /** One pass over all volume sets. It writes nothing while they are healthy, however much data they replicate. */
 export function planSets(tx: WriteTx, facts: SetFacts): void {
-  if (tx.list('volumeSet').length === 0 && managersWithout(tx, 'replication').length > 0) {
-    return;
-  }
   const index = new VolumeIndex(tx);
   createWantedSets(tx, index, facts.newId);
   adoptReportedSets(tx, facts.reports);

@@ -1,4 +1,4 @@
-import { SESSION_LEVEL, type VolumeSet } from '@skep/model';
+import type { VolumeSet } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 import { assert, describe, expect, test } from 'vitest';
 
@@ -42,8 +42,8 @@ class SetCluster extends VolumeCluster {
     this.view.list('node').forEach(({ id }) => this.reports.set(id, []));
   }
 
-  protected override get sessionLevel(): string {
-    return String(SESSION_LEVEL);
+  protected override applyMarks(): void {
+    // The tests report them.
   }
 
   get set(): VolumeSet {
@@ -297,7 +297,7 @@ describe('a failover', () => {
     expect(cluster.drive(transfer).phase).toBe('completed');
   });
 
-  test('replaces the start without data of upgraded clusters', () => {
+  test('replaces the start without data of volume failover', () => {
     const cluster = protectedDatabase(REPLICATED);
     cluster.run((tx) => tx.patch('cluster', 'cluster', { volumeFailover: true }));
     cluster.change((tx) => {

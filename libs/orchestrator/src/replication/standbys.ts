@@ -3,7 +3,6 @@ import { defined } from '@skep/kernel';
 import {
   attributeOf,
   constraintSubject,
-  supports,
   type Node,
   type Service,
   type Standby,
@@ -181,7 +180,6 @@ function isEligible(tx: WriteTx, set: VolumeSet, node: Node, standby: Standby | 
   return (
     node.status.state === 'ready' &&
     node.spec.availability === 'active' &&
-    supports(node, 'volumeSets') &&
     // A promotion would have to overwrite these.
     copiesOfSet(tx, set, node.id).every(({ observed }) => observed?.hasData === false && !observed.missing)
   );

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL_LABEL, levelOf, type ServiceSpec } from '@skep/model';
+import type { ServiceSpec } from '@skep/model';
 
 import { createPayload } from '../control/payload.ts';
 import { createService, updateService } from '../control/service.ts';
 import { deployStack } from '../control/stacks/stack.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
-import { countAccessEntries } from './access-entries.ts';
+import { assertAccessEntries, countAccessEntries } from './access-entries.ts';
 
 const range = (length: number): string[] => Array.from({ length }, (_, index) => String(index));
 
@@ -41,25 +41,33 @@ test('a list that routes share counts once', () => {
   expect(countAccessEntries(store.view)).toBe(2003);
 });
 
-test('with an older proxy each route counts, and only growth beyond the limit is rejected', () => {
+test('only growth beyond the limit is rejected', () => {
   const store = storeWithSharedLists();
-  const { id } = store.addNode('old');
-  const node = store.view.get('node', id)!;
-  const engine = { version: '0.3.0', labels: { [SESSION_LEVEL_LABEL]: String(levelOf('ingressProxy')) } };
-  store.run((tx) => tx.update('node', { ...node, description: { ...node.description!, engine } }));
+  for (const [index, size] of [...Array.from({ length: 198 }, () => 1000), 998].entries()) {
+    const name = `list${String(index)}`;
+    const data = new TextEncoder().encode(
+      range(size)
+        .map((user) => `${user}:password\n`)
+        .join(''),
+    );
+    const labels = { 'skep.domain': `${name}.test`, 'skep.domain.basic-auth': 'users' };
+    store.run((tx) => createPayload(tx, 'secret', { spec: { name }, data }, store));
+    store.run((tx) => createService(tx, { ...guarded(name, name), labels }, store));
+  }
   const stack = {
     name: 'shop',
     networks: [],
     secrets: [],
     configs: [],
-    services: [guarded('new')],
+    services: [guarded('new', 'guests')],
     deployedBy: 'ann',
   };
   const update = (spec: ServiceSpec): string =>
     store.errorOf((tx) => updateService(tx, { service: 's0', spec }));
-  const rejection = /^resource_exhausted: .* the limit is 200000; upgrade all nodes/;
-  expect(store.errorOf((tx) => createService(tx, guarded('new'), store))).toMatch(rejection);
+  const rejection = /^resource_exhausted: .* the limit is 200000; use the same secret/;
+  expect(store.errorOf((tx) => createService(tx, guarded('new', 'guests'), store))).toMatch(rejection);
   expect(store.errorOf((tx) => deployStack(tx, stack, store))).toMatch(rejection);
   expect(update(guarded('s0', 'staff', '::1 ::2 ::3'))).toMatch(rejection);
-  expect(update(guarded('s0', 'guests'))).toBe('not refused');
+  expect(update(guarded('s0'))).toBe('not refused');
+  expect(() => assertAccessEntries(300_000, 300_000)).not.toThrow();
 });

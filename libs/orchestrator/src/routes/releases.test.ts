@@ -202,7 +202,7 @@ describe('a release that has not proved itself', () => {
     expect(cluster.get().endpoint?.ports).toEqual([host]);
   });
 
-  test('only an upgraded cluster gives a removed port to another service', () => {
+  test('only a cluster without port readiness gives a removed port to another service', () => {
     const endpoint = { ports: [tcp(8080, 80)] };
     const cluster = new Cluster(aSpec('web', { endpoint }));
     cluster.release(aSpec('web'));

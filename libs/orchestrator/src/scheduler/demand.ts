@@ -1,13 +1,7 @@
 import {
   constraintsOf,
-  hasAutomaticFailover,
-  hasCustomConfinement,
-  hasPeerDiscovery,
-  hasTmpfsOptions,
   isEncryptedNetwork,
   isSidecar,
-  levelOf,
-  replicaStepsOf,
   type ConstraintSubject,
   type GenericResource,
   type Platform,
@@ -16,8 +10,6 @@ import {
   type Task,
   type TaskReason,
 } from '@skep/model';
-import { readinessCheckOf } from '@skep/model/readiness-check';
-import { hasSecretVariables } from '@skep/model/secret-variables';
 import type { ReadTx } from '@skep/store';
 
 import {
@@ -27,7 +19,6 @@ import {
   hostModePorts,
   needsIngress,
 } from '../allocator/ports.ts';
-import { needsIsolation } from '../nodes/needs-isolation.ts';
 import { compileConstraint } from '../nodes/node-fitness.ts';
 import { projectNodesOf, type ProjectNodes } from '../quota/project-nodes.ts';
 import { hostPortText } from './host-ports.ts';
@@ -53,10 +44,7 @@ export interface Demand {
   readonly addressHolders?: readonly ReadonlySet<string>[];
   /** Whether the task is on a dual-stack network, or publishes a port on an IPv6 address. */
   readonly needsIpv6?: boolean;
-  /** The minimum session level of the node's agent. */
-  readonly sessionLevel: number;
-  /** The task is in a project other than the default one, or has a network policy. */
-  readonly needsIsolation?: boolean;
+
   /** The name of an encrypted network that the task joins. */
   readonly encryptedNetwork?: string | undefined;
   /** 0 means unlimited. */
@@ -124,30 +112,12 @@ export function demandOf(tx: ReadTx, service: Service, task: Pick<Task, 'spec'>)
     hostAddresses: hostAddressesOf(service.spec),
     ...networks,
     isSidecar: isSidecar(service.spec),
-    needsIsolation: needsIsolation(tx, service),
-    sessionLevel: Math.max(
-      sessionLevelFor(
-        task,
-        ports.some(({ hostIp }) => hostIp !== undefined),
-      ),
-      hasSecretVariables(task.spec.container) ? levelOf('secretVariables') : 0,
-      settingsLevelOf(service),
-      networks.needsIpv6 ? levelOf('ipv6') : 0,
-    ),
+
     maxReplicasPerNode: placement.maxReplicasPerNode ?? 0,
     volumeDrivers: (task.spec.container.mounts ?? []).flatMap((mount) => mount.volume?.driver?.name ?? []),
     logDriver: task.spec.logDriver?.name,
     spread: (placement.preferences ?? []).map((preference) => preference.spread),
   };
-}
-
-/** Returns the session level that the labels of a service need. */
-function settingsLevelOf({ spec }: Service): number {
-  return Math.max(
-    hasPeerDiscovery(spec) ? levelOf('peerDiscovery') : 0,
-    readinessCheckOf(spec) === undefined ? 0 : levelOf('readinessChecks'),
-    hasAutomaticFailover(spec) ? levelOf('taskLeases') : 0,
-  );
 }
 
 function networkDemandOf(
@@ -162,24 +132,4 @@ function networkDemandOf(
     needsIpv6: networks.some(({ spec }) => spec.ipv6 === true) || hasIpv6HostAddress(service.spec),
     encryptedNetwork: encrypted?.spec.name,
   };
-}
-
-function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean): number {
-  if (isSidecar({ task: spec })) {
-    return levelOf('sidecars');
-  }
-  if (replicaStepsOf(spec.container).length > 0) {
-    return levelOf('preStart');
-  }
-  if (
-    hasTmpfsOptions(spec.container) ||
-    hasCustomConfinement(spec.container) ||
-    spec.container.imageMounts !== undefined
-  ) {
-    return levelOf('containerOptions');
-  }
-  if (spec.container.mounts?.some(({ bind }) => bind?.submounts !== undefined) === true) {
-    return levelOf('bindSubmounts');
-  }
-  return hasHostAddress ? levelOf('hostIpPorts') : 0;
 }

@@ -16,6 +16,7 @@ function demand(changes: Partial<Demand>): Demand {
 
 function threeNodes(): NodeSet {
   const store = new TestStore();
+  store.configure({ systemReserved: { nanoCpus: 0, memoryBytes: 0 } });
   store.addNode('n1', { labels: { disk: 'ssd' } }, { memoryBytes: 2 ** 30, nanoCpus: 1e9 });
   store.addNode('n2', {}, { memoryBytes: 2 ** 29, nanoCpus: 2e9 });
   store.addNode('n3', { availability: 'drain' });

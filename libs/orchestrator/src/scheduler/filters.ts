@@ -5,8 +5,6 @@ import {
   encryptionProblemOf,
   isPluginDriver,
   ociArchitecture,
-  sessionLevelOf,
-  supports,
   type Platform,
   type TaskReason,
 } from '@skep/model';
@@ -166,25 +164,6 @@ const plugin: Filter = {
   },
 };
 
-/** During an upgrade, some agents may not support a task's spec. */
-const version: Filter = {
-  name: 'version',
-  isDynamic: false,
-  appliesTo: (demand) => demand.sessionLevel > 0,
-  fits: (demand, info) => sessionLevelOf(info.node.description) >= demand.sessionLevel,
-  explain: onNodes('newer Skep version required'),
-  reason: () => ({ code: 'sched.version' }),
-};
-
-const isolation: Filter = {
-  name: 'isolation',
-  isDynamic: false,
-  appliesTo: (demand) => demand.needsIsolation === true,
-  fits: (_demand, info) => supports(info.node, 'isolation'),
-  explain: onNodes('network isolation requires a newer Skep version'),
-  reason: () => ({ code: 'sched.isolation' }),
-};
-
 const constraint: Filter = {
   name: 'constraint',
   isDynamic: false,
@@ -328,8 +307,6 @@ export const FILTERS: readonly Filter[] = [
   project,
   resources,
   plugin,
-  isolation,
-  version,
   constraint,
   encryption,
   platform,

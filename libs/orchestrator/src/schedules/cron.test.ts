@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { isExtendedCron, lastTick, nextTick, ticksFrom } from './cron.ts';
+import { lastTick, nextTick, ticksFrom } from './cron.ts';
 import { scheduleLabelProblem, scheduleSettingsOf } from './settings.ts';
 
 const MINUTE_MS = 60_000;
@@ -122,7 +122,6 @@ test.each([
   'manual',
 ])('accepts "%s"', (cron) => {
   expect(scheduleLabelProblem({ 'skep.schedule': cron, 'skep.scheduler': 'another tool' })).toBeUndefined();
-  expect(isExtendedCron(cron)).toBe(false);
 });
 
 test.each([
@@ -160,6 +159,6 @@ test.each([
 ])('the extended expression "%s" ticks at %j', (text, expected) => {
   const labels = { 'skep.schedule': text };
   const { cron, timeZone } = scheduleSettingsOf(labels);
-  expect([scheduleLabelProblem(labels), isExtendedCron(text)]).toEqual([undefined, true]);
+  expect(scheduleLabelProblem(labels)).toBeUndefined();
   expect(ticks(cron, timeZone, '2026-01-01T00:00Z', 2)).toEqual(expected);
 });

@@ -43,11 +43,6 @@ export function intervalMsOf(cron: string): number | undefined {
   return parsed?.ok === true && parsed.value > 0 && parsed.value % SECOND_MS === 0 ? parsed.value : undefined;
 }
 
-/** Whether a valid expression needs the feature `extendedCron`. */
-export function isExtendedCron(text: string): boolean {
-  return /TZ=|@every|(^|[\s,])\w*\//.test(text);
-}
-
 /**
  * Returns the first scheduled time after `afterMs`, or undefined if there is none.
  * @throws Error for an invalid expression or time zone.

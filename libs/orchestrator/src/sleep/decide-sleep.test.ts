@@ -1,14 +1,6 @@
 import { expect, test } from 'vitest';
 
-import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  STACK_LABEL,
-  levelOf,
-  type Node,
-  type ServiceSpec,
-  type Task,
-} from '@skep/model';
+import { STACK_LABEL, type Node, type ServiceSpec, type Task } from '@skep/model';
 
 import { createService } from '../control/service.ts';
 import { putToSleep } from '../control/sleep.ts';
@@ -27,7 +19,7 @@ interface Case {
   readonly activity?: Partial<ProxyActivity>;
   readonly sinceMs?: number;
   /** A second proxy node. */
-  readonly node?: Partial<Node['status']> & { readonly level?: number; readonly isDrained?: boolean };
+  readonly node?: Partial<Node['status']> & { readonly isDrained?: boolean };
   readonly web?: Partial<Task>;
   readonly db?: Partial<Task>;
   readonly dbLabels?: Record<string, string>;
@@ -35,15 +27,9 @@ interface Case {
   readonly asleep?: readonly string[];
 }
 
-function addProxy(
-  store: TestStore,
-  id: string,
-  { level = SESSION_LEVEL, isDrained, ...status }: NonNullable<Case['node']>,
-): void {
+function addProxy(store: TestStore, id: string, { isDrained, ...status }: NonNullable<Case['node']>): void {
   const node = store.addNode(id, { availability: isDrained === true ? 'drain' : 'active' });
-  const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(level) } };
   const fields = {
-    description: { ...node.description!, engine },
     status: { ...node.status, sinceMs: 0, ...status },
   };
   store.run((tx) => tx.patch('node', id, fields));
@@ -113,7 +99,6 @@ test.each<[string, Case, string | undefined]>([
   ['so does one whose reports begin late', { activity: { firstReportMs: () => RECENT_MS } }, undefined],
   ['so does one that was cut off after the idle time', { node: { state: 'disconnected' } }, undefined],
   ['so does one that has just returned', { node: { sinceMs: NOW_MS - 500 } }, undefined],
-  ['so does one that cannot hold requests', { node: { level: levelOf('heldRequests') - 1 } }, undefined],
   ['a node that is down for long does not', { activity: silent, node: { state: 'down' } }, BOTH],
   [
     'nor does one that is down and drained',

@@ -5,7 +5,6 @@ import {
   isUpdateUnfinished,
   proxySettingsOf,
   sidecarTargetOf,
-  supports,
   type Node,
   type Service,
 } from '@skep/model';
@@ -40,13 +39,11 @@ export interface ProxyActivity {
 /** A lasting reason why a service with the label does not sleep. */
 export interface SleepObstacle {
   readonly service: Service;
-  readonly cause: 'noDomain' | 'tooLarge' | 'oldProxy';
+  readonly cause: 'noDomain' | 'tooLarge';
 }
 
 const proxyNodesOf = (tx: ReadTx): Node[] =>
-  tx
-    .list('node')
-    .filter((node) => isProxyNode(proxySettingsOf(tx.cluster()), node) && supports(node, 'ingressProxy'));
+  tx.list('node').filter((node) => isProxyNode(proxySettingsOf(tx.cluster()), node));
 
 function servingProxiesOf(tx: ReadTx, nowMs: number): Node[] {
   const isGone = ({ status }: Node): boolean =>
@@ -59,9 +56,7 @@ export function reportedUntilMs(tx: ReadTx, activity: ProxyActivity, nowMs: numb
   const isReporting = ({ status }: Node): boolean =>
     status.state === 'ready' && Math.abs(nowMs - (status.sinceMs ?? -Infinity)) >= FIRST_REPORT_MS;
   const times = servingProxiesOf(tx, nowMs).map(
-    (node) =>
-      (supports(node, 'heldRequests') && isReporting(node) ? activity.lastReportMs(node.id) : undefined) ??
-      -Infinity,
+    (node) => (isReporting(node) ? activity.lastReportMs(node.id) : undefined) ?? -Infinity,
   );
   return times.length === 0 ? -Infinity : Math.min(...times);
 }
@@ -82,9 +77,8 @@ export function sleepObstacles(tx: ReadTx, group: SleepGroup): SleepObstacle[] {
   const causes = {
     noDomain: members.every((each) => routeIdsOf(each).length === 0),
     tooLarge: members.length > MEMBERS_MAX,
-    oldProxy: proxyNodesOf(tx).some((node) => !supports(node, 'heldRequests')),
   };
-  return (['noDomain', 'tooLarge', 'oldProxy'] as const)
+  return (['noDomain', 'tooLarge'] as const)
     .filter((cause) => causes[cause])
     .map((cause) => ({ service, cause }));
 }

@@ -19,7 +19,6 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { canStoreGoodRevisions } from '../nodes/manager-level.ts';
 import { hasSucceeded } from './restart-policy.ts';
 import { isMigration, runStateOf } from './skipped-run.ts';
 import { isActive, isRunning } from './slot.ts';
@@ -114,7 +113,7 @@ function hasRevisionServed(tx: WriteTx, service: Service): boolean | undefined {
 /** Returns the revision that keeps serving if the service's tasks are replaced now. */
 export function servingRevision(tx: WriteTx, service: Service): GoodRevision | undefined {
   const { spec, specVersion, lastGood } = service;
-  if (!canStoreGoodRevisions(tx) || runsOnce(tx, service)) {
+  if (runsOnce(tx, service)) {
     return undefined;
   }
   return lastGood ?? (hasRevisionServed(tx, service) === true ? { spec, specVersion } : undefined);
@@ -123,9 +122,7 @@ export function servingRevision(tx: WriteTx, service: Service): GoodRevision | u
 /** Returns the record of good revisions after `next` has replaced the current revision. */
 export function revisionFields(tx: WriteTx, service: Service, next: GoodRevision): RevisionFields {
   const none = { lastGood: undefined, priorGood: undefined, isPreviousUnserved: undefined };
-  if (!canStoreGoodRevisions(tx)) {
-    return none;
-  }
+
   if (runsOnce(tx, service)) {
     return isMigration(tx, service) ? { ...none, ...completedRevision(tx, service) } : none;
   }
@@ -172,7 +169,7 @@ export function isSameRelease(a: ServiceSpec, b: ServiceSpec): boolean {
   return isSameSpec(release(a), release(b));
 }
 
-/** A service that an older version has updated has only its previous spec. */
+/** Returns the target of a rollback, unless it differs only in its replica count. */
 function priorRelease(service: Service): GoodRevision | undefined {
   const target = rollbackTarget(service);
   return target === undefined || isSameRelease(target.spec, service.spec) ? undefined : target;
@@ -184,8 +181,8 @@ export function provenFields({ lastGood, specVersion }: Service): RevisionFields
 }
 
 /**
- * Derives the last good revision from the old tasks of an unfinished update that has none: an older manager began the
- * update, or those tasks started only after it. It searches only `slots` if they are given. Returns the service.
+ * Derives the last good revision from the old tasks of an unfinished update that has none, because those tasks
+ * started only after the update began. It searches only `slots` if they are given. Returns the service.
  */
 export function recoverLastGood(tx: WriteTx, service: Service, slots?: readonly string[]): Service {
   if (service.lastGood !== undefined || !isUpdateUnfinished(service) || isRollback(service)) {
@@ -196,7 +193,7 @@ export function recoverLastGood(tx: WriteTx, service: Service, slots?: readonly 
     .filter((each) => isActive(each) && isRunning(each) && !isTaskCurrent(service, each))
     .filter((each) => hasServed(service, each, tx.nowMs))
     .sort((a, b) => a.specVersion - b.specVersion);
-  if (task === undefined || !canStoreGoodRevisions(tx) || runsOnce(tx, service)) {
+  if (task === undefined || runsOnce(tx, service)) {
     return service;
   }
   const { previousSpec = service.spec, specVersion } = service;

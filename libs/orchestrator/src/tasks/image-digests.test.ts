@@ -55,6 +55,7 @@ test('a restart resolves the tag again, with the last digest as the fallback', (
 });
 
 test('without pinning, only the current revision follows its tag', () => {
+  store.configure({ pinDigests: false });
   const old = aTask();
   report('a', 'running');
   report('b', 'running');

@@ -19,7 +19,6 @@ import {
 } from '@skep/model';
 import { projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
-import { canStoreDigests } from '../nodes/manager-level.ts';
 import { immutablePart } from './spec-change.ts';
 
 type RevisionDigest = NonNullable<Service['imageDigests']>[number];
@@ -170,11 +169,9 @@ export function recordImageDigest(
   }
   const entry = entryOf(service, spec);
   const hasStarted = task.oneOff === undefined && state === 'running' && task.status.state !== 'running';
-  // A node that proposes a digest waits for the result, so it is stored even while a manager's version is unknown.
   const isDue =
-    entry === undefined
-      ? state === 'preparing' || canStoreDigests(tx)
-      : hasStarted && entry.digest !== digest && !isPinned(service, entry, digestSettingsOf(tx, service));
+    entry === undefined ||
+    (hasStarted && entry.digest !== digest && !isPinned(service, entry, digestSettingsOf(tx, service)));
   if (isDue) {
     storeEntry(tx, service, { specHash: specHashOf(spec), digest, specVersion: service.specVersion });
   }
@@ -183,7 +180,7 @@ export function recordImageDigest(
 /** Pins the current spec of a service to the digest that it ran earlier. Call it in the transaction of the rollback. */
 export function restoreImageDigest(tx: WriteTx, service: Service, digest: string): void {
   const { task } = service.spec;
-  if (pinnedDigestOf(task.container.image) === undefined && canStoreDigests(tx)) {
+  if (pinnedDigestOf(task.container.image) === undefined) {
     storeEntry(tx, service, { specHash: specHashOf(task), digest });
   }
 }

@@ -1,7 +1,5 @@
 import type { Service, ServiceSpec } from '@skep/model';
-import type { ReadTx } from '@skep/store';
 
-import { canRedeploy } from '../nodes/manager-level.ts';
 import { imageDigestOf } from './image-digests.ts';
 
 const DIGESTS_MAX = 20;
@@ -10,14 +8,10 @@ const DIGESTS_MAX = 20;
  * Returns the fields that a rollback to `restored` changes besides the spec. The digest is recorded in the entry of the
  * rollback, so that no later leader can miss it.
  */
-export function rollbackRecord(
-  tx: ReadTx,
-  service: Service,
-  restored: ServiceSpec,
-): Pick<Service, 'redeploy'> {
+export function rollbackRecord(service: Service, restored: ServiceSpec): Pick<Service, 'redeploy'> {
   const from = imageDigestOf(service);
   const to = imageDigestOf(service, restored);
-  if (from === undefined || from === to || !canRedeploy(tx)) {
+  if (from === undefined || from === to) {
     return {};
   }
   const others = (service.redeploy?.rolledBackDigests ?? []).filter((each) => each !== from && each !== to);

@@ -9,7 +9,6 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { canStoreGoodRevisions } from '../nodes/manager-level.ts';
 import { isActive, isAlive } from './slot.ts';
 
 export const waitsForCompletion = ({ labels }: ServiceSpec, name: string): boolean =>
@@ -47,7 +46,7 @@ export function runStateOf(tx: ReadTx, service: Service): 'running' | 'complete'
  * service alone. If its run did not complete, the updates that wait for that run stay blocked.
  */
 export function skipRun(tx: WriteTx, service: Service, replaced?: Service): Service {
-  if (!mayRunOnce(service) || !canStoreGoodRevisions(tx)) {
+  if (!mayRunOnce(service)) {
     return service;
   }
   const { id, specVersion, updateStatus } = service;

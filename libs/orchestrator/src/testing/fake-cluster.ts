@@ -1,11 +1,13 @@
 import { isTerminalState, type Task, type TaskState } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { planLostTasks } from '../failover/lost-tasks.ts';
 import { groupTasks, scheduleTasks } from '../placement/schedule-tasks.ts';
 import { reapService } from '../reaper/reap-service.ts';
 import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
 import { reconcileService } from '../reconciler/reconcile-service.ts';
 import { blockingDependency, dependencyHold } from '../reconciler/start-order.ts';
+import type { ReconcileInput } from '../reconciler/task-plan.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { isAlive, isActive } from '../tasks/slot.ts';
 import { syncFoundData } from '../volumes/found-data.ts';
@@ -29,6 +31,7 @@ export class FakeCluster extends TestStore {
       });
       this.run((tx) => {
         this.#runAgents(tx);
+        this.applyMarks(tx);
       });
     }
   }
@@ -43,6 +46,15 @@ export class FakeCluster extends TestStore {
     return this.#activeTasks(service).filter(isPending).length;
   }
 
+  /** The ready nodes store the decisions about their copies. A cluster that simulates the disks overrides this. */
+  protected applyMarks(tx: WriteTx): void {
+    for (const { id, nodeId, pendingMark } of tx.list('volume')) {
+      if (pendingMark !== undefined && tx.get('node', nodeId)?.status.state === 'ready') {
+        tx.patch('volume', id, { pendingMark: undefined });
+      }
+    }
+  }
+
   #activeTasks(service: string): Task[] {
     const id = this.view.byName('service', service)?.id ?? '';
     return this.view.tasksByService(id).filter((task) => isActive(task) && isAlive(task));
@@ -51,13 +63,21 @@ export class FakeCluster extends TestStore {
   #runLoops(tx: WriteTx): void {
     for (const stored of tx.list('service')) {
       const service = syncFoundData(tx, stored);
+      const eviction: ReconcileInput['eviction'] = (task) => evictionOf(new VolumeIndex(tx), service, task);
+      const lost = planLostTasks(tx, {
+        service,
+        tasks: tx.tasksByService(service.id),
+        nowMs: tx.nowMs,
+        eviction,
+      });
+      applyTaskPlan(tx, service, lost, this.newId);
       const tasks = tx.tasksByService(service.id);
       const wait = blockingDependency(tx, service, tx.nowMs);
       const plan = reconcileService({
         service,
         tasks,
         hold: wait && dependencyHold(tx, wait),
-        eviction: (task) => evictionOf(new VolumeIndex(tx), service, task),
+        eviction,
         node: (id) => tx.get('node', id),
         nodes: () => tx.list('node'),
         nowMs: tx.nowMs,

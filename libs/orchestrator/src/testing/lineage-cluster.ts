@@ -20,8 +20,8 @@ type NodeId = 'a' | 'b' | 'c';
 export class LineageCluster extends VolumeCluster {
   readonly disks: Record<NodeId, Disk> = { a: {}, b: {}, c: {} };
 
-  protected override get sessionLevel(): string {
-    return '10';
+  protected override applyMarks(): void {
+    // `sync` applies them to the disks.
   }
 
   /** Starts a generation of a copy, and creates the copy if needed. */

@@ -1,4 +1,4 @@
-import { SESSION_LEVEL_LABEL, type ServiceSpec } from '@skep/model';
+import type { ServiceSpec } from '@skep/model';
 
 import { createService } from '../control/service.ts';
 import { newTask } from '../reconciler/apply-task-plan.ts';
@@ -8,9 +8,7 @@ import { TestStore } from './test-store.ts';
 export function populate(nodeCount: number, specs: readonly ServiceSpec[], nodeOf: () => number): TestStore {
   const store = new TestStore();
   for (let index = 0; index < nodeCount; index += 1) {
-    const { id, description } = store.addNode(`n${String(index)}`, { labels: { zone: String(index % 3) } });
-    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: '9' } };
-    store.run((tx) => tx.patch('node', id, { description: description && { ...description, engine } }));
+    store.addNode(`n${String(index)}`, { labels: { zone: String(index % 3) } });
   }
   for (const spec of specs) {
     store.run((tx) => {

@@ -1,5 +1,14 @@
 import { SwarmError } from '@skep/kernel';
-import { defaultClusterSpec, type Node, type NodeSpec, type ServiceSpec } from '@skep/model';
+import {
+  DEFAULT_CLUSTER_SETTINGS,
+  SESSION_LEVEL,
+  SESSION_LEVEL_LABEL,
+  defaultClusterSpec,
+  type Cluster,
+  type Node,
+  type NodeSpec,
+  type ServiceSpec,
+} from '@skep/model';
 import { Store, encodeEntry, toEntry, type ReadTx, type WriteTx } from '@skep/store';
 
 import { createCluster } from '../control/cluster.ts';
@@ -16,6 +25,7 @@ export class TestStore implements ControlEnv {
       createCluster(
         tx,
         {
+          ...DEFAULT_CLUSTER_SETTINGS,
           id: 'cluster',
           spec: defaultClusterSpec(),
           ca: { certificatePem: '', keyPem: '', fingerprint: '' },
@@ -47,6 +57,11 @@ export class TestStore implements ControlEnv {
     return planned.value;
   }
 
+  /** Changes cluster settings without validation. */
+  configure(settings: Partial<Pick<Cluster, keyof typeof DEFAULT_CLUSTER_SETTINGS | 'failover'>>): void {
+    this.run((tx) => tx.patch('cluster', 'cluster', settings));
+  }
+
   /** Runs a change and returns its error as `code: message`. */
   errorOf(fn: (tx: WriteTx) => unknown): string {
     try {
@@ -69,7 +84,7 @@ export class TestStore implements ControlEnv {
           hostname: `host-${id}`,
           platform: { os: 'linux', architecture: 'x86_64' },
           resources: { nanoCpus: 4e9, memoryBytes: 8 * 1024 ** 3, ...resources },
-          engine: { version: '1' },
+          engine: { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } },
         },
         status: { state: 'ready', addr: '10.1.0.1:2377' },
       }),

@@ -1,12 +1,4 @@
-import {
-  SESSION_LEVEL_LABEL,
-  type Mount,
-  type Node,
-  type ObservedVolume,
-  type ServiceSpec,
-  type TaskReason,
-  type VolumeTransfer,
-} from '@skep/model';
+import type { Mount, ObservedVolume, ServiceSpec, TaskReason, VolumeTransfer } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { createService } from '../control/service.ts';
@@ -37,24 +29,12 @@ export function withMounts(
   });
 }
 
-/** A cluster of the nodes `a`, `b` and `c`, whose agents support volume records. */
+/** A cluster of the nodes `a`, `b` and `c`. */
 export class VolumeCluster extends FakeCluster {
-  constructor({ isUpgraded = false }: { readonly isUpgraded?: boolean } = {}) {
+  constructor({ volumeFailover = false }: { readonly volumeFailover?: boolean } = {}) {
     super();
     ['a', 'b', 'c'].forEach((id) => this.addNode(id));
-    if (!isUpgraded) {
-      this.run((tx) => tx.patch('cluster', 'cluster', { volumeFailover: false }));
-    }
-  }
-
-  protected get sessionLevel(): string {
-    return '9';
-  }
-
-  override addNode(id: string): Node {
-    const { description } = super.addNode(id);
-    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: this.sessionLevel } };
-    return this.run((tx) => tx.patch('node', id, { description: description && { ...description, engine } }));
+    this.configure({ volumeFailover });
   }
 
   /** Applies a change and waits for convergence. */

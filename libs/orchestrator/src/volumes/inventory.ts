@@ -2,7 +2,6 @@ import {
   isDataDirectory,
   isNodeLocal,
   isTransferActive,
-  supports,
   volumeIdOf,
   type ObservedVolume,
   type Volume,
@@ -59,7 +58,6 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
 
 const wasTracked = (index: VolumeIndex, copy: Volume): boolean =>
   copy.observed?.lineage !== undefined &&
-  supports(index.tx.get('node', copy.nodeId), 'copyLineage') &&
   (hasUsers(copy) || copy.stale !== undefined || index.servicesOf(copy.name).length === 0);
 
 /** Returns the volumes that a transfer to the node may create or replace at about the time of this report. */

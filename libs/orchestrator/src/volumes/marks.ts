@@ -5,14 +5,12 @@ import {
   isDataDirectory,
   isNodeLocal,
   mergeClocks,
-  supports,
   type CopyMark,
   type StaleVolume,
   type Volume,
 } from '@skep/model';
-import type { ReadTx, WriteTx } from '@skep/store';
+import type { WriteTx } from '@skep/store';
 
-import { managersWithout } from '../nodes/manager-level.ts';
 import { recordedBackups } from './copy-backups.ts';
 import { hasUsers } from './copy-problems.ts';
 import { VolumeIndex } from './volume-index.ts';
@@ -21,19 +19,13 @@ import { VolumeIndex } from './volume-index.ts';
 export const epochOf = ({ pendingMark, observed }: Volume): number =>
   Math.max(pendingMark?.epoch ?? 0, observed?.lineage?.epoch ?? 0);
 
-/** A leader of an earlier version cannot remove a mark, so the first one waits until all managers are upgraded. */
-function canMark(tx: ReadTx, copy: Volume): boolean {
-  const { observed, nodeId } = copy;
-  const isTracked =
-    observed?.lineage !== undefined ||
-    (supports(tx.get('node', nodeId), 'copyLineage') && (observed === undefined || isNodeLocal(observed)));
-  const isNeeded = epochOf(copy) > 0 || observed?.missing !== undefined;
-  return isTracked && (isNeeded || managersWithout(tx, 'copyMarks').length === 0);
-}
+/** A node keeps the lineage only of data on its own disks. */
+const canMark = ({ observed }: Volume): boolean =>
+  observed === undefined || observed.lineage !== undefined || isNodeLocal(observed);
 
 /** Queues a mark for the node. Epochs follow the time, so they also exceed those that a restored state has forgotten. */
 export function markCopy(tx: WriteTx, copy: Volume, decision: Omit<CopyMark, 'epoch'>): Volume {
-  if (!canMark(tx, copy)) {
+  if (!canMark(copy)) {
     return copy;
   }
   const known = new VolumeIndex(tx).copies(copy.name).map(epochOf);

@@ -146,7 +146,7 @@ function newerState(
     .find((saved) => !mayBeOwn(saved))?.clock;
 }
 
-/** Sends a decision that the node lacks, such as one from before an upgrade. */
+/** Sends a decision that the node lacks. */
 function repeatDecision(tx: WriteTx, index: VolumeIndex, copy: Volume): void {
   const { name, nodeId, stale, pendingMark, observed } = copy;
   const lineage = observed?.lineage;

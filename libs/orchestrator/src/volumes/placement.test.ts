@@ -240,9 +240,9 @@ test.each<[string, ServiceSpec]>([
   expect(cluster.view.count('volume')).toBe(0);
 });
 
-describe('an upgraded cluster', () => {
+describe('a cluster with volume failover', () => {
   test('binds tasks where they run, and fails over until the setting is changed', () => {
-    const cluster = new VolumeCluster({ isUpgraded: true });
+    const cluster = new VolumeCluster({ volumeFailover: true });
     cluster.deploy(db());
     const [first] = cluster.nodesOf('db');
     cluster.run((tx) => tx.remove('volume', `${first}/data`));

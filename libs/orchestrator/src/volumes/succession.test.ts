@@ -246,7 +246,7 @@ test('a move that fails after it has marked the source returns the data to it', 
   expect(cluster.disks.a['data']?.lineage.stale).toBeUndefined();
 });
 
-test('a copy that an earlier version made stale gets the mark on its disk', () => {
+test('a stale copy without a mark gets the mark on its disk', () => {
   const { cluster } = setUp();
   cluster.report('b', { data: {} });
   cluster.run((tx) => tx.patch('volume', 'b/data', { stale: { reason: 'moved', sinceMs: 1 } }));

@@ -1,4 +1,4 @@
-import { isDataDirectory, supports, type Volume } from '@skep/model';
+import type { Volume } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { displaceWaitingSlots, handOver } from './bindings.ts';
@@ -9,14 +9,10 @@ import { isCopyLost } from './wait-reasons.ts';
 
 /** After a restore of the cluster state, no binding is trusted until its node has confirmed that it still has the data. */
 export function doubtBindings(tx: WriteTx): void {
-  for (const { id, name, nodeId, observed, expectedDataId, pendingMark } of tx
-    .list('volume')
-    .filter(hasUsers)) {
-    if (supports(tx.get('node', nodeId), isDataDirectory(name) ? 'copyLineage' : 'volumeInventory')) {
-      // With a pending mark, the last report can be about the files that a transfer has replaced.
-      const reported = pendingMark === undefined ? observed?.lineage?.dataId : undefined;
-      tx.patch('volume', id, { expectedDataId: expectedDataId ?? reported ?? '' });
-    }
+  for (const { id, observed, expectedDataId, pendingMark } of tx.list('volume').filter(hasUsers)) {
+    // With a pending mark, the last report can be about the files that a transfer has replaced.
+    const reported = pendingMark === undefined ? observed?.lineage?.dataId : undefined;
+    tx.patch('volume', id, { expectedDataId: expectedDataId ?? reported ?? '' });
   }
 }
 

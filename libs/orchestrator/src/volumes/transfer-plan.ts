@@ -5,7 +5,6 @@ import {
   isRenaming,
   parseConstraint,
   volumeIdOf,
-  supports,
   type Node,
   type Service,
   type ServiceSpec,
@@ -25,8 +24,6 @@ import type { VolumeIndex } from './volume-index.ts';
 import { describeProblem, isCopyLost } from './wait-reasons.ts';
 
 export const precondition = (message: string): SwarmError => new SwarmError('failed_precondition', message);
-
-export const canTransfer = (node: Node | undefined): boolean => supports(node, 'volumeTransfers');
 
 /** A copy, and the copies on its node that must stay with it because a task uses both, or a set has both. */
 export function colocatedCopies(index: VolumeIndex, first: Volume): Volume[] {
@@ -92,7 +89,7 @@ export function transferBlockerOf(index: VolumeIndex, copy: Volume): string | un
   if (copy.expectedDataId !== undefined && !isCopyLost(index.tx, copy)) {
     return `${nodeName} has not reported volume ${name} since the cluster was restored; try again`;
   }
-  const storageProblem = storageBlockerOf(index.tx, copy);
+  const storageProblem = storageBlockerOf(copy);
   if (storageProblem !== undefined) {
     return storageProblem;
   }
@@ -110,7 +107,7 @@ export function transferBlockerOf(index: VolumeIndex, copy: Volume): string | un
     : `volume ${name} belongs to the global service ${global.spec.name}, which keeps one copy on each node`;
 }
 
-function storageBlockerOf(tx: ReadTx, { name, nodeId, nodeName, observed }: Volume): string | undefined {
+function storageBlockerOf({ name, nodeName, observed }: Volume): string | undefined {
   const isElsewhere =
     ['network', 'device'].includes(observed?.storage ?? '') || observed?.optionsDigest !== undefined;
   if (isElsewhere) {
@@ -118,9 +115,7 @@ function storageBlockerOf(tx: ReadTx, { name, nodeId, nodeName, observed }: Volu
       ? `${name} is a single file or is on a network file system; stop its services, provide it on the other node, then run "swarm volume use ${name} --node NODE"`
       : `volume ${name} has driver options or a plugin, so its files are not in the data directory of ${nodeName}`;
   }
-  return isDataDirectory(name) && !supports(tx.get('node', nodeId), 'copyLineage')
-    ? `${nodeName} runs a version of Skep that cannot send the directory ${name}; upgrade it`
-    : undefined;
+  return undefined;
 }
 
 /** Rewrites constraints that pin a spec to the node of `from` to name `to`. Returns `spec` itself if there are none. */
@@ -161,17 +156,11 @@ export interface TargetRequest {
 
 /** Why a node cannot be the target of a transfer; undefined when it can. */
 function targetProblem(request: TargetRequest, node: Node, isRequested: boolean): SwarmError | undefined {
-  const { index, names, isMove } = request;
-  const title = nodeTitle(index.tx, node.id);
+  const title = nodeTitle(request.index.tx, node.id);
   if (node.status.state !== 'ready') {
     return precondition(`${title} is ${node.status.state}`);
   }
-  if (isMove && !canTransfer(node)) {
-    return precondition(`${title} runs a version of Skep that cannot receive volumes; upgrade it`);
-  }
-  if (names.some(isDataDirectory) && !supports(node, 'copyLineage')) {
-    return precondition(`${title} runs a version of Skep that cannot receive directories; upgrade it`);
-  }
+
   const conflict = conflictOn(request, node, isRequested && request.keepsCurrent !== true);
   if (conflict !== undefined) {
     return conflict;
@@ -350,3 +339,6 @@ export function lastNodeName(tx: ReadTx, nodeId: string): string {
     ? nodeTitle(tx, nodeId)
     : (tx.find('volume', 'node', nodeId)[0]?.nodeName ?? nodeId);
 }
+
+/** @deprecated */
+export const canTransfer = (node: unknown): boolean => node !== undefined;

@@ -25,7 +25,7 @@ export const hasUser = ({ users = [] }: Volume, user: VolumeUser): boolean =>
 /** Whether a task may start without its data while the data's node is unavailable. */
 export function isFailoverEnabled(tx: ReadTx): boolean {
   const cluster = tx.cluster();
-  return cluster?.volumeFailover !== false && cluster?.recovery === undefined;
+  return cluster?.volumeFailover === true && cluster.recovery === undefined;
 }
 
 type CopyGroups = Readonly<Record<'byCopyId' | 'byDataId', ReadonlyMap<string | undefined, Volume[]>>>;

@@ -29,7 +29,7 @@ function copiesWithData(service: Service, { claim, copies }: UsedVolume): readon
   if (bound.length === 0) {
     return local.filter(mayHaveData);
   }
-  // An older node reports a directory only once, before the first task writes to it.
+  // The last report of a directory can predate the first write to it.
   return claim.mount.type === 'bind' ? bound : bound.filter(mayHaveData);
 }
 

@@ -68,10 +68,8 @@ export class AutoscaleExtension implements WorldExtension {
     this.#time = new FastTime(context.world.queue, SPEED);
   }
 
-  /** Adds the labels without validation, because the managers have not reported their levels yet. */
   setUp(tx: WriteTx): void {
-    createService(tx, PLAIN, { newId: () => SERVICE_ID });
-    tx.patch('service', SERVICE_ID, { spec: { ...SPEC, mode: { type: 'replicated', replicas: 3 } } });
+    createService(tx, { ...SPEC, mode: { type: 'replicated', replicas: 3 } }, { newId: () => SERVICE_ID });
   }
 
   start(): void {

@@ -1,7 +1,7 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { CaRotationController, type CaRotationPorts } from '@skep/controlplane/ca-rotation';
 import { SwarmError, type Prng } from '@skep/kernel';
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Cluster, type NodeDescription } from '@skep/model';
+import type { Cluster } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import {
   cancelCaRotation,
@@ -72,10 +72,6 @@ class CaExtension implements WorldExtension {
     this.#world = world;
     this.#random = random;
     this.#plant = plant;
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
   }
 
   setUp(tx: WriteTx): void {

@@ -28,9 +28,7 @@ export function checkFailover(
   const hosts = Array.from({ length: scenario.hosts }, (_, i) => i + 1);
   const areConnected = (a: number, b: number): boolean =>
     partition === undefined || !(blocks(partition, a, b) || blocks(partition, b, a));
-  const canPing = (a: number, b: number): boolean =>
-    ![a, b].some((each) => scenario.olderHosts.includes(each)) &&
-    (partition?.isControlOnly === true || areConnected(a, b));
+  const canPing = (a: number, b: number): boolean => partition?.isControlOnly === true || areConnected(a, b);
   const hasWitness = (target: number): boolean =>
     hosts.some((peer) => peer !== target && areConnected(leader, peer) && canPing(peer, target));
   const text = `node${String(leader)} gave up task ${task.id} of ${task.serviceName} on node${String(host)}, ${String(sinceFaultMs)} ms after ${partition === undefined ? 'a stall' : JSON.stringify(partition)}`;

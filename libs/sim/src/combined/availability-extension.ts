@@ -1,11 +1,7 @@
 import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
   isLostTask,
   isStatusStale,
-  levelOf,
   AT_MOST_ONCE_LABEL,
-  type NodeDescription,
   type Task,
   type FailoverOverrides,
   type Mount,
@@ -76,11 +72,6 @@ export class AvailabilityExtension implements WorldExtension {
     this.#scenario = scenario;
     this.#interruptions = new Interruptions(context.world, context.random.fork('interruptions'), scenario);
     this.#stops = new AnytimeHealthyTaskStays(scenario.failover.adoptionWindowMs > scenario.safetyMs);
-  }
-
-  engineOf(nodeId: string): Partial<NodeDescription['engine']> {
-    const isOlder = this.#scenario.olderHosts.includes(this.#context.world.hostOf(nodeId).number);
-    return { labels: { [SESSION_LEVEL_LABEL]: String(isOlder ? levelOf('peerPings') - 1 : SESSION_LEVEL) } };
   }
 
   setUp(tx: WriteTx): void {
@@ -229,14 +220,10 @@ function createSteadyServices(tx: WriteTx, pinnedNodeId: string): void {
       task: { ...TASK, placement: { constraints: [`node.id==${pinnedNodeId}`] } },
     },
     { name: 'monitor', mode: { type: 'global' }, task: TASK },
-    { name: 'singleton', mode: ONE, task: TASK },
+    { name: 'singleton', labels: { [AT_MOST_ONCE_LABEL]: 'true' }, mode: ONE, task: TASK },
     { name: 'writer', mode: ONE, task: { ...TASK, container: { image: 'good:1', mounts: [NFS] } } },
   ];
   for (const each of specs) {
-    const { id, spec } = createService(tx, each, { newId: () => each.name });
-    if (id === 'singleton') {
-      // Skips the validation, which rejects the label while a manager is older.
-      tx.patch('service', id, { spec: { ...spec, labels: { [AT_MOST_ONCE_LABEL]: 'true' } } });
-    }
+    createService(tx, each, { newId: () => each.name });
   }
 }

@@ -37,7 +37,7 @@ export interface CombinedScenario extends StorageScenario {
   /** How many interruptions can overlap. */
   readonly concurrentInterruptions: number;
   readonly failover: FailoverSettings;
-  readonly olderHosts: readonly number[];
+
   /** Whether the managers are restored from an older state. */
   readonly hasRestore: boolean;
 }
@@ -62,14 +62,9 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
     hasRestore ? name === 'services' : random.chance(featureShare),
   );
   const hosts = 3 + random.nextInt(5);
-  const olderShare = random.pick([0, 0, 0, 0.4]);
-  // Older agents cannot run `pre_start` steps, and the storage workload would move the volumes of the releases.
-  if (
-    !hasRestore &&
-    olderShare === 0 &&
-    !features.includes('storage') &&
-    random.fork('releases').chance(0.5)
-  ) {
+
+  // The storage workload would move the volumes of the releases.
+  if (!hasRestore && !features.includes('storage') && random.fork('releases').chance(0.5)) {
     features.push('releases');
   }
   // The default timeouts are longer than a run, and the short ones expire during an interruption.
@@ -81,13 +76,12 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
     holdTimeoutMs: timeoutMs(),
     networkVolumes: false,
   };
-  const hasFixedManagers =
-    hasRestore || olderShare > 0 || features.includes('upgrade') || features.includes('usage');
+  const hasFixedManagers = hasRestore || features.includes('upgrade') || features.includes('usage');
   const storage = drawStorageScenario(random.fork('storage'));
   const managers = random.pick([1, 3]);
   return {
     ...storage,
-    // Copies get no marks while a manager runs an earlier version.
+    // `hasRestore` replaces the restores of the storage world.
     stateRestoresPerMinute: 0,
     restoresStacks: false,
     managers,
@@ -101,9 +95,7 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
     interruptions: random.shuffle([...INTERRUPTIONS]).slice(0, 1 + random.nextInt(INTERRUPTIONS.length)),
     concurrentInterruptions: random.pick([1, 1, 2]),
     failover: failoverSettingsOf({ failover }),
-    olderHosts: Array.from({ length: hosts }, (_, i) => i + 1).filter(
-      (host) => random.chance(olderShare) && host > managers,
-    ),
+
     hasRestore,
     ...(random.chance(0.5) ? NO_PROCESS_FAULTS : {}),
   };

@@ -1,7 +1,6 @@
 import { floatingIpLoop, type HookClient } from '@skep/controlplane/floating-ip';
 import { encryptCredentials } from '@skep/controlplane/notifications';
 import { SwarmError } from '@skep/kernel';
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type NodeDescription } from '@skep/model';
 import { SERVER_ID_LABEL, type MemberState } from '@skep/model/floating-ip';
 import { Violation } from '@skep/orchestrator/checkers';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
@@ -40,10 +39,6 @@ export class FloatingIpExtension implements WorldExtension {
 
   constructor(context: ExtensionContext) {
     this.#context = context;
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
   }
 
   setUp(tx: WriteTx): void {

@@ -1,15 +1,6 @@
 import type { LeasePorts } from '@skep/controlplane/parts';
 import type { Prng } from '@skep/kernel';
-import {
-  FAILOVER_LABEL,
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  hasLeaseExpired,
-  sidecarNetwork,
-  type Mount,
-  type NodeDescription,
-  type ServiceSpec,
-} from '@skep/model';
+import { FAILOVER_LABEL, hasLeaseExpired, sidecarNetwork, type Mount, type ServiceSpec } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import { createService, restartService } from '@skep/orchestrator/control/service';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
@@ -106,10 +97,6 @@ class LeaseExtension implements WorldExtension {
     this.#scenario = scenario;
     this.#faults = new LeaseFaults(context.world, context.random.fork('faults'));
     this.#stall = new StalledExpiry(context.world);
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
   }
 
   start(): void {

@@ -1,7 +1,6 @@
 import { ControllerLoop, type StreamChannel } from '@skep/controlplane';
 import { OneOffController, type OneOffPorts } from '@skep/controlplane/one-off';
 import type { Prng } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, levelOf, type NodeDescription } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
@@ -49,10 +48,6 @@ class OneOffExtension implements WorldExtension {
     this.#world = world;
     this.#random = random;
     this.#plant = plant;
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(levelOf('oneOffStreams')) } };
   }
 
   start(): void {

@@ -1,4 +1,4 @@
-import { SESSION_LEVEL_LABEL, levelOf, type NodeDescription, type ServiceSpec, type Task } from '@skep/model';
+import type { ServiceSpec, Task } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import { resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
@@ -37,10 +37,6 @@ class PreStartExtension implements WorldExtension {
 
   constructor(context: ExtensionContext) {
     this.#context = context;
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(levelOf('preStart')) } };
   }
 
   nextCommand(): Command {

@@ -3,14 +3,7 @@ import { InventoryController, TransferController, type TransferPorts } from '@sk
 import { PreviewController } from '@skep/controlplane/previews';
 import type { Requester } from '@skep/controlplane/stacks';
 import { defined, type Prng } from '@skep/kernel';
-import {
-  SESSION_LEVEL_LABEL,
-  STACK_LABEL,
-  levelOf,
-  type NodeDescription,
-  type PreviewSettings,
-  type ServiceSpec,
-} from '@skep/model';
+import { STACK_LABEL, type PreviewSettings, type ServiceSpec } from '@skep/model';
 import {
   approvePreview,
   redeployPreview,
@@ -88,14 +81,6 @@ class PreviewsExtension implements WorldExtension {
 
   get figures(): Record<string, number> {
     return this.#checker.figures;
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(levelOf('volumeRenames')) } };
-  }
-
-  setUp(tx: WriteTx): void {
-    tx.patch('cluster', 'cluster', { volumeFailover: false });
   }
 
   start(): void {

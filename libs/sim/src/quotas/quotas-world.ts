@@ -1,12 +1,4 @@
-import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  isUpdateUnfinished,
-  rollbackTarget,
-  type NodeDescription,
-  type Service,
-  type ServiceSpec,
-} from '@skep/model';
+import { isUpdateUnfinished, rollbackTarget, type Service, type ServiceSpec } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import {
   createService,
@@ -51,10 +43,6 @@ class QuotasExtension implements WorldExtension {
 
   constructor(context: ExtensionContext) {
     this.#context = context;
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
   }
 
   setUp(tx: WriteTx): void {

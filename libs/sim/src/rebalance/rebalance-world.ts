@@ -1,14 +1,7 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { RebalanceController } from '@skep/controlplane/rebalance';
 import type { Prng } from '@skep/kernel';
-import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  compareTaskStates,
-  type Mount,
-  type NodeDescription,
-  type Task,
-} from '@skep/model';
+import { compareTaskStates, type Mount, type Task } from '@skep/model';
 import type { RebalanceRun, RebalanceSettings } from '@skep/model/rebalance';
 import { isActive, rebalanceStateOf } from '@skep/orchestrator';
 import { Violation } from '@skep/orchestrator/checkers';
@@ -65,11 +58,6 @@ class RebalanceExtension implements WorldExtension {
     this.#plant = plant;
   }
 
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-  }
-
-  /** Writes the settings without validation, because the managers have not reported their levels yet. */
   setUp(tx: WriteTx): void {
     for (const [name, mounts, order] of [
       ['www', [], 'start-first'],

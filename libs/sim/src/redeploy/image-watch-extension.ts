@@ -51,10 +51,8 @@ export class ImageWatchExtension implements WorldExtension {
     this.#time = new FastTime(context.world.queue, SPEED);
   }
 
-  /** Adds the label without validation, because the managers have not reported their levels yet. */
   setUp(tx: WriteTx): void {
-    const { spec } = createService(tx, SPEC, { newId: () => SERVICE_ID });
-    tx.patch('service', SERVICE_ID, { spec: { ...spec, labels: { [IMAGE_WATCH_LABEL]: '1m' } } });
+    createService(tx, { ...SPEC, labels: { [IMAGE_WATCH_LABEL]: '1m' } }, { newId: () => SERVICE_ID });
   }
 
   start(): void {

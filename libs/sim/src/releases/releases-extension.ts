@@ -1,10 +1,4 @@
-import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  isUpdating,
-  rollbackTarget,
-  type NodeDescription,
-} from '@skep/model';
+import { isUpdating, rollbackTarget } from '@skep/model';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
   removeService,
@@ -52,15 +46,6 @@ export class ReleasesExtension implements WorldExtension {
       apps.flatMap(({ name, kind }) => (kind === 'atMostOnce' || kind === 'volume' ? name : [])),
     );
     this.#endings = this.#checkers.map((checker) => this.#finish(checker));
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-  }
-
-  /** A volume failover would run a second writer on an empty volume. */
-  setUp(tx: WriteTx): void {
-    tx.patch('cluster', 'cluster', { volumeFailover: false });
   }
 
   start(): void {

@@ -6,14 +6,7 @@ import {
   type TransferPorts,
 } from '@skep/controlplane/parts';
 import type { Prng } from '@skep/kernel';
-import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  isTransferActive,
-  type NodeDescription,
-  type VolumeSet,
-  type VolumeTransfer,
-} from '@skep/model';
+import { isTransferActive, type VolumeSet, type VolumeTransfer } from '@skep/model';
 import { expiryDelayMs, isNodeReachable, type SetReports } from '@skep/orchestrator';
 import { Violation } from '@skep/orchestrator/checkers';
 import { beginRecovery } from '@skep/orchestrator/control/volumes/volume';
@@ -101,14 +94,6 @@ class ReplicationExtension implements WorldExtension {
   get figures(): Record<string, number> {
     const { convert: conversions, switchover: switchovers, failover: failovers, ...others } = this.#counts;
     return { ...this.#checker.figures, conversions, switchovers, failovers, ...others };
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-  }
-
-  setUp(tx: WriteTx): void {
-    tx.patch('cluster', 'cluster', { volumeFailover: false });
   }
 
   start(): void {

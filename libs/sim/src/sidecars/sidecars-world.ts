@@ -1,11 +1,4 @@
-import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  sidecarNetwork,
-  type NodeDescription,
-  type ServiceSpec,
-  type Task,
-} from '@skep/model';
+import { sidecarNetwork, type ServiceSpec, type Task } from '@skep/model';
 import { isActive } from '@skep/orchestrator';
 import { Violation } from '@skep/orchestrator/checkers';
 import {
@@ -42,10 +35,6 @@ class SidecarExtension implements WorldExtension {
 
   constructor(context: ExtensionContext) {
     this.#context = context;
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
   }
 
   nextCommand(): Command {

@@ -62,7 +62,6 @@ export class SsoExtension implements WorldExtension {
     this.#context = context;
   }
 
-  /** Stores the settings without validation, because the managers have not reported their levels yet. */
   setUp(tx: WriteTx): void {
     tx.patch('cluster', requireCluster(tx).id, { sso: SETTINGS });
     SUBJECTS.forEach((subject) => this.#signIn(subject)(tx));

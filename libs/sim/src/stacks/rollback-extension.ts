@@ -9,7 +9,6 @@ import {
 import { isSwarmError } from '@skep/kernel';
 import type { Stack } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { deploymentOfRevision } from '@skep/orchestrator/control/deployments/find';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
@@ -68,10 +67,6 @@ export class RollbackExtension implements WorldExtension {
 
   constructor(context: ExtensionContext) {
     this.#context = context;
-  }
-
-  setUp(tx: WriteTx): void {
-    tx.patch('cluster', requireCluster(tx).id, { startFirst: true });
   }
 
   duties(manager: ManagerParts): Duties {

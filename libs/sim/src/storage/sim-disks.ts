@@ -104,8 +104,7 @@ export class SimDisks {
       random,
       passMsMax: this.#scenario.passMsMax,
       plant: this.#context.plant,
-      hasLineage:
-        this.#context.plant !== 'forgetLineage' && this.#scenario.olderHosts?.includes(host.number) !== true,
+      hasLineage: this.#context.plant !== 'forgetLineage',
       reach: (nodeId) => (this.#reaches(host, nodeId) ? this.of(nodeId) : undefined),
       onChanged: () => this.sessions.report(host.nodeId),
       onDeleted,

@@ -15,8 +15,7 @@ export interface StorageScenario extends SwarmScenario {
   readonly restoresStacks: boolean;
   /** Whether an administrator moves a stack between projects. */
   readonly movesStacks?: true;
-  /** The workers whose agents report a session level without peer pings and without the lineage of copies. */
-  readonly olderHosts?: readonly number[];
+
   /** The shares of snapshots, and of operations on the backup destination, that fail. */
   readonly snapshotFailureShare: number;
   readonly destinationFailureShare: number;

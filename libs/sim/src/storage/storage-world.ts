@@ -6,16 +6,7 @@ import {
   type TransferPorts,
 } from '@skep/controlplane/parts';
 import { Prng } from '@skep/kernel';
-import {
-  SESSION_LEVEL_LABEL,
-  isDataDirectory,
-  isTransferActive,
-  levelOf,
-  type NodeDescription,
-  type Task,
-  type Volume,
-  type VolumeTransfer,
-} from '@skep/model';
+import { isDataDirectory, isTransferActive, type Task, type Volume, type VolumeTransfer } from '@skep/model';
 import { VolumeIndex, overlappingTransfer, UNIDENTIFIED_DATA, problemOf } from '@skep/orchestrator';
 import { useVolume } from '@skep/orchestrator/control/volumes/volume';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
@@ -158,14 +149,6 @@ class StorageExtension implements WorldExtension {
       ...(this.#restoreCount > 0 && { stateRestores: this.#restoreCount }),
       restores: completed.length - moves,
     };
-  }
-
-  engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(levelOf('volumeRenames')) } };
-  }
-
-  setUp(tx: WriteTx): void {
-    tx.patch('cluster', 'cluster', { volumeFailover: false });
   }
 
   duties(manager: ManagerParts): Duties {

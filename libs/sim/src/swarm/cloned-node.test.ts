@@ -1,5 +1,5 @@
 import { Prng } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, conditionOf, SESSION_LEVEL, type Node } from '@skep/model';
+import { conditionOf, type Node } from '@skep/model';
 import { acceptClone } from '@skep/orchestrator/control/node-clones';
 import { createService } from '@skep/orchestrator/control/service';
 import { expect, test } from 'vitest';
@@ -22,15 +22,13 @@ const ADMIN = { actor: { name: 'admin', from: 'test', via: 'system' }, requestId
 class CloneFixture {
   readonly world: SwarmWorld;
   readonly events: string[] = [];
-  readonly #labels: Record<string, string>;
+
   #node: Node | undefined;
   /** Connections that the second host has opened. */
   dials = 0;
 
-  constructor(level: number) {
-    this.#labels = { [SESSION_LEVEL_LABEL]: String(level) };
+  constructor() {
     const extension: WorldExtension = {
-      engineOf: () => ({ version: '1', labels: this.#labels }),
       setUp: (tx) => {
         const task = { container: { image: 'good:1' }, placement: { constraints: [`node.id==${NODE}`] } };
         const spec = { name: 'db', task, mode: { type: 'replicated', replicas: 1 } } as const;
@@ -71,7 +69,7 @@ class CloneFixture {
     const endpoint = { host: OTHER_HOST, nodeId: NODE, address: OTHER_ADDRESS, process };
     const agent = new SimAgent({
       ...endpoint,
-      describeEngine: () => ({ version: '1', labels: this.#labels }),
+      describeEngine: () => ({}),
       role: () => 'worker',
       onDesiredRole: noop,
       engine: new SimEngine({
@@ -115,11 +113,8 @@ class CloneFixture {
 }
 
 /** Runs a script once the worker's task is running. The world's checkers stay active. */
-async function runScript(
-  script: (fixture: CloneFixture) => Promise<void>,
-  level = SESSION_LEVEL,
-): Promise<void> {
-  const fixture = new CloneFixture(level);
+async function runScript(script: (fixture: CloneFixture) => Promise<void>): Promise<void> {
+  const fixture = new CloneFixture();
   const finished = new Error('the script has finished');
   const run = async (): Promise<void> => {
     await fixture.pass(15_000);
@@ -134,7 +129,7 @@ async function runScript(
   }
 }
 
-test.each([SESSION_LEVEL, 0])('rejects and reports a clone with session level %i', (level) =>
+test('rejects and reports a clone', () =>
   runScript(async (fixture) => {
     const epoch = fixture.node?.sessionEpoch;
     const tasks = fixture.original.engine.running.map(({ taskId }) => taskId);
@@ -148,8 +143,7 @@ test.each([SESSION_LEVEL, 0])('rejects and reports a clone with session level %i
     expect(fixture.events.filter((action) => action.startsWith('node.condition'))).toEqual([
       'node.condition',
     ]);
-  }, level),
-);
+  }));
 
 test('a clone backs off, and the condition clears when it is gone', () =>
   runScript(async (fixture) => {

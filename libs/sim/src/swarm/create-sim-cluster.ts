@@ -1,4 +1,4 @@
-import { defaultClusterSpec } from '@skep/model';
+import { DEFAULT_CLUSTER_SETTINGS, defaultClusterSpec } from '@skep/model';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import type { WriteTx } from '@skep/store';
 
@@ -12,6 +12,7 @@ export function createSimCluster(tx: WriteTx, hosts: readonly SimHost[]): void {
   createCluster(
     tx,
     {
+      ...DEFAULT_CLUSTER_SETTINGS,
       id: 'cluster',
       spec: defaultClusterSpec(),
       ca: { certificatePem: '', keyPem: '', fingerprint: '' },

@@ -6,7 +6,7 @@ import {
   type WorkerOptions,
 } from '@skep/agent/worker';
 import type { Prng } from '@skep/kernel';
-import { supports, type NodeDescription, type NodeRole } from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type NodeDescription, type NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
 import type { AssignedNetworks } from '../checkers/anytime-network-outlives-task.ts';
@@ -124,10 +124,9 @@ export class SimAgent {
     return { engine: { ...engine, containers, hostUsage }, proxy };
   }
 
-  /** An agent that reports an older level neither sends pings nor responds to them. */
   #dataPath(): Pick<WorkerOptions, 'dataPath'> {
     const { process, random, openProbeLink } = this.#options;
-    if (openProbeLink === undefined || !supports({ description: this.#description() }, 'peerPings')) {
+    if (openProbeLink === undefined) {
       return {};
     }
     const ports = {
@@ -174,11 +173,16 @@ export class SimAgent {
   }
 
   #description(): NodeDescription {
+    const { labels, ...engine } = this.#options.describeEngine();
     return {
       hostname: this.nodeId,
       platform: { os: 'linux', architecture: 'x86_64' },
       resources: { nanoCpus: 8e9, memoryBytes: 16 * 1024 ** 3 },
-      engine: { version: '1', ...this.#options.describeEngine() },
+      engine: {
+        version: '1',
+        ...engine,
+        labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL), ...labels },
+      },
     };
   }
 

@@ -350,7 +350,7 @@ describe('rolling updates', () => {
         };
         cluster.until(() => service(cluster, id)?.updateStatus?.state === 'completed');
         expect(service(cluster, id)?.updateStatus?.message).toBe(
-          'update completed; new tasks failed in 3 of 3 places',
+          'update completed; new tasks failed in 3 of 3 slots',
         );
         cluster.pass(60_000);
         expect(image(cluster, id)).toEqual(['good:1', 'good:1', 'good:1']);

@@ -8,7 +8,6 @@ import {
 } from '@skep/model';
 import { projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { usersOfSecret } from '../../routes/basic-auth-users.ts';
 import { invalidField } from '../env.ts';
 import { findProject } from '../projects.ts';
@@ -75,9 +74,6 @@ function assertUsers(tx: ReadTx, project: string, name: string): void {
 
 /** Stores the settings, or turns previews off. The controller then removes them. */
 export function setPreviewSettings(tx: WriteTx, source: string, previews: PreviewSettings | undefined): void {
-  if (previews !== undefined) {
-    assertManagersSupport(tx, 'previews', 'previews');
-  }
   changeStackGit(tx, source, (git) => defined({ ...git, previews }));
 }
 

@@ -2,7 +2,6 @@
 import {
   isDataDirectory,
   isPluginDriver,
-  supports,
   volumeOptionsDigest,
   type Volume,
   type VolumeClaim,
@@ -137,7 +136,7 @@ function newNameOf(tx: ReadTx, moved: MovedStack, source: Volume, uses: readonly
 }
 
 function assertCanCopy(tx: ReadTx, source: Volume): void {
-  const { name, nodeId, nodeName } = source;
+  const { name, nodeName } = source;
   if (isCopyLost(tx, source)) {
     throw precondition(
       `${nodeName}, which has volume ${name}, is unavailable; bring it back online, or restore the volume with "swarm volume restore ${name}"`,
@@ -145,9 +144,6 @@ function assertCanCopy(tx: ReadTx, source: Volume): void {
   }
   if (source.observed === undefined || source.expectedDataId !== undefined) {
     throw precondition(`${nodeName} has not reported volume ${name} yet; try again`);
-  }
-  if (!supports(tx.get('node', nodeId), 'volumeRenames')) {
-    throw precondition(`${nodeName} runs a version of Skep that cannot copy volume ${name}; upgrade it`);
   }
 }
 

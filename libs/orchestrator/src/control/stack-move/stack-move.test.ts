@@ -1,6 +1,5 @@
 import {
   DATA_DIRECTORIES_LABEL,
-  SESSION_LEVEL,
   STACK_LABEL,
   START_AFTER_LABEL,
   isTransferActive,
@@ -88,8 +87,8 @@ class Shop extends VolumeCluster {
     this.report('b', { shop_files: lineage('files'), '/srv/up': lineage('up') });
   }
 
-  protected override get sessionLevel(): string {
-    return String(SESSION_LEVEL);
+  protected override applyMarks(): void {
+    // The tests report them.
   }
 
   override settle(): void {

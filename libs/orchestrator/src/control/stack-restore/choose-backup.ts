@@ -5,7 +5,7 @@ import type { ReadTx } from '@skep/store';
 import { invalidField } from '../env.ts';
 import type { BackedUpVolume } from '../volumes/volume-restore.ts';
 
-/** A copy in the backup destination. Versions up to 0.3.0 recorded no stack. */
+/** A copy in the backup destination. Not every backup file names its stack. */
 export interface StackVolumeCopy extends BackedUpVolume {
   readonly stack?: string | undefined;
   readonly revision?: number | undefined;

@@ -4,7 +4,6 @@ import {
   DISPOSABLE_LABEL,
   normalizeHostPath,
   pinnedDigestOf,
-  supports,
   type Mount,
   type Service,
   type TaskSpec,
@@ -83,12 +82,7 @@ export function drillNodes(tx: ReadTx, { copies, slots }: DrillGroup<BackedUpVol
   );
   return tx
     .list('node')
-    .filter(
-      (node) =>
-        node.status.state === 'ready' &&
-        node.spec.availability === 'active' &&
-        supports(node, 'volumeTransfers'),
-    )
+    .filter((node) => node.status.state === 'ready' && node.spec.availability === 'active')
     .filter((node) => tasks.every((task) => matchesPlacement(node, task)))
     .map(({ id }) => ({ id, isLive: live.has(id), load: tx.tasksByNode(id).length }))
     .sort((a, b) => Number(a.isLive) - Number(b.isLive) || a.load - b.load || (a.id < b.id ? -1 : 1))

@@ -192,6 +192,7 @@ test.each([
   ['a deployed service from an old backup', 'shop_db', undefined, true, true],
 ] as const)('the safe defaults after the restore of %s', (_title, name, saved, current, expected) => {
   const shop = new Shop();
+  shop.configure({ startFirst: false });
   const record = (hasSafeDefaults: true | undefined): unknown =>
     shop.run((tx) => tx.list('service').map(({ id }) => tx.patch('service', id, { hasSafeDefaults })));
   shop.release(1);

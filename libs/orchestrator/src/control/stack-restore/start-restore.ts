@@ -9,7 +9,6 @@ import {
 } from '@skep/model';
 import { ENTRY_CHANGES_MAX, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { matchesPlacement } from '../../nodes/node-fitness.ts';
 import { nodeTitle } from '../../nodes/node-name.ts';
 import { mayHaveData } from '../../volumes/locate.ts';
@@ -66,7 +65,6 @@ export function startStackRestore(
 ): StartedRestore {
   const { stack: sourceStack, as, saved, backup, actor, start = true } = request;
   const stack = as ?? sourceStack;
-  assertManagersSupport(tx, 'stackRestores', 'restores of stacks');
   assertNoStackOperation(tx, stack);
   assertSameProject(tx, request);
   const source = savedDefinition(

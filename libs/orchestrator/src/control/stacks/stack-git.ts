@@ -1,8 +1,7 @@
-import { SwarmError, defined, errorMessage } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { resolveStack } from '../resolve.ts';
 
 /**
@@ -15,27 +14,8 @@ export function gitOfRevision(
   existing: Stack | undefined,
   requested: StackGit | undefined,
 ): Pick<Stack, 'git' | 'deployedAtMs'> {
-  if (requested !== undefined) {
-    assertManagersSupport(tx, 'gitSync', 'stacks with Git sync');
-  }
-  if (requested?.build !== undefined) {
-    assertGitBuildsSupported(tx);
-  }
   const git = requested ?? existing?.git;
   return git === undefined ? {} : { git, deployedAtMs: tx.nowMs };
-}
-
-/** @throws SwarmError `failed_precondition` for the field `build` while a manager cannot store that setting. */
-export function assertGitBuildsSupported(tx: ReadTx): void {
-  try {
-    assertManagersSupport(tx, 'gitBuilds', 'builds by Git sync');
-  } catch (cause: unknown) {
-    const message = errorMessage(cause);
-    throw new SwarmError('failed_precondition', message, {
-      cause,
-      fields: [{ path: 'build', code: 'unsupported', message }],
-    });
-  }
 }
 
 /** Returns a stack's Git sync settings. @throws SwarmError `not_found`, or `failed_precondition` if it has none. */
@@ -61,3 +41,6 @@ export function changeStackGit(
   const { deployedAtMs = stack.updatedAtMs } = stack;
   return tx.update('stack', defined<Stack>({ ...stack, deployedAtMs, git }));
 }
+
+/** @deprecated */
+export const assertGitBuildsSupported = (_tx: unknown): void => undefined;

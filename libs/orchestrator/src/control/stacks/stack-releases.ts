@@ -11,7 +11,6 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { canRecordDeployments } from '../../nodes/manager-level.ts';
 import { quotaOfName } from '../../quota/project-nodes.ts';
 import { NO_USAGE, UsageMeter, limitsUsage, maxUsage } from '../../quota/usage.ts';
 import { autoscalePolicyOf } from '../../tasks/autoscale-policy.ts';
@@ -76,10 +75,7 @@ function hasServed(tx: ReadTx, stack: Stack): boolean {
  * Returns the releases of a stack, with its current revision as the last good one if it has served. A deploy calls this
  * again before its changes, so that a rollback restores the images that ran last.
  */
-export function currentReleases(tx: ReadTx, stack: Stack): StackReleases | undefined {
-  if (!canRecordDeployments(tx)) {
-    return undefined;
-  }
+export function currentReleases(tx: ReadTx, stack: Stack): StackReleases {
   const releases = stack.releases ?? { good: [], unproven: [] };
   if (!hasServed(tx, stack)) {
     return releases;

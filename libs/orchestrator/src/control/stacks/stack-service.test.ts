@@ -104,7 +104,7 @@ describe('a service without a restart policy', () => {
     expect(stored(store).task.restart).toEqual({ condition: 'on-failure' });
   });
 
-  test('keeps its restart policy and scale if 0.2.0 deployed it', () => {
+  test('keeps its restart policy and scale if its digest is that of the spec as written', () => {
     const store = new TestStore();
     const spec = aSpec({ env: ['B=2', 'A=1'] });
     const labels = { [FILE_DIGEST_LABEL]: sha256Hex(encodeCbor(spec)).slice(0, 16) };

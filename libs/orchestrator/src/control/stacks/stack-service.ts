@@ -252,14 +252,13 @@ export function stampFileDigests(tx: WriteTx, specs: readonly ServiceSpec[], lim
 const sourcesIn = ({ labels }: ServiceSpec): string | undefined => labels?.[DATA_SOURCES_LABEL];
 const digestIn = ({ labels }: ServiceSpec): string | undefined => labels?.[FILE_DIGEST_LABEL];
 
-/** A deploy needs the digest of each spec up to three times. */
-/** The spec still references secrets and configs by name, so new data does not change the digest. */
+/** A deploy needs it up to three times. The spec still references secrets and configs by name, so new data does not change the digest. */
 const fileDigest = memoizeByObject((spec: ServiceSpec) => digestOf(canonicalSpec(spec)));
 
 const digestOf = (spec: ServiceSpec): string =>
   sha256Hex(encodeCbor(withoutStamps(spec))).slice(0, DIGEST_LENGTH);
 
-/** Whether a service was last deployed from this file. Versions up to 0.2.0 took the digest of the spec as written. */
+/** Whether a service was last deployed from this file. The stored digest is that of the canonical spec, or of the spec as written. */
 function isFromFile(current: ServiceSpec, file: ServiceSpec): boolean {
   const digest = digestIn(current);
   return digest === fileDigest(file) || digest === digestOf(file);

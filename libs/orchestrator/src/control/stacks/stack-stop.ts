@@ -2,7 +2,6 @@ import { SwarmError } from '@skep/kernel';
 import type { Service } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { admissionNotes } from '../../quota/notes.ts';
 import { dependencyIdsOf } from '../../reconciler/reconcile-stopped.ts';
 import { cancelRuns } from '../../schedules/advance.ts';
@@ -23,11 +22,10 @@ export interface StackBatch {
 
 /**
  * Marks the services of a stack as stopped, dependents first. The reconciler then shuts down their tasks.
- * @throws SwarmError `not_found`, or `failed_precondition` while a manager is too old.
+ * @throws SwarmError `not_found`.
  */
 export function stopStack(tx: WriteTx, name: string, by: string): StackBatch {
   const pending = inStartOrder(tx, name).filter(({ stopped }) => stopped === undefined);
-  assertManagersSupport(tx, 'stoppedStacks', 'stopped stacks');
   return changeBatch(pending.toReversed(), (service) => {
     if (service.schedule !== undefined) {
       writeSchedule(tx, service, cancelRuns(service.schedule, scheduleFacts(tx, service, tx.nowMs)));

@@ -15,7 +15,6 @@ import {
 } from '@skep/model';
 import { ENTRY_CHANGES_MAX, type ReadTx, type WriteTx } from '@skep/store';
 
-import { assertManagersSupport, canRecordDeployments } from '../../nodes/manager-level.ts';
 import { admissionNotes } from '../../quota/notes.ts';
 import { reservedRevisionOf } from '../../quota/usage.ts';
 import { assertAccessEntries, countAccessEntries } from '../../routes/access-entries.ts';
@@ -64,7 +63,6 @@ export interface DeployStackInput {
   /** The earlier revision of the stack that the input restores. Its jobs and one-shot services do not run. */
   readonly toRevision?: number | undefined;
   readonly failureAction?: Stack['failureAction'];
-  readonly hasNestedSettings?: true | undefined;
   /** Set for a plan. Existing secrets are not compared with the given data, so a plan cannot be used to guess them. */
   readonly isBlind?: boolean;
   /** The Compose file and its variables, with secrets removed. */
@@ -144,9 +142,6 @@ function takeChanges(steps: Iterable<StackChange>, limit: number): StackChange[]
 
 /** Deploys one object per step of the iteration. */
 function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): Generator<StackChange> {
-  if (input.hasNestedSettings === true) {
-    assertManagersSupport(tx, 'nestedSettings', 'settings under x-skep');
-  }
   const changes: StackChange[] = [];
   const accessEntries = countAccessEntries(tx);
   const track = (change: StackChange): StackChange => {
@@ -200,7 +195,7 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     });
   }
   assertStackDomains(tx, input.name, dropped);
-  assertAccessEntries(tx, accessEntries, countAccessEntries(tx));
+  assertAccessEntries(accessEntries, countAccessEntries(tx));
 }
 
 function saveReleases(tx: WriteTx, name: string, releasesOf: (stack: Stack) => Stack['releases']): void {
@@ -259,9 +254,7 @@ function deferredServices(
   const dropped = droppedServices(tx, input)
     .filter((service) => !hasKeptTarget(service))
     .filter(({ id }) => isRelease || deferredIds.includes(id));
-  return tx.cluster()?.startFirst === true && canRecordDeployments(tx)
-    ? servicesToDefer(tx, dropped, rollouts)
-    : [];
+  return tx.cluster()?.startFirst === true ? servicesToDefer(tx, dropped, rollouts) : [];
 }
 
 /** Returns the objects that the services use. One with the stack's label can be `external` in the Compose file. */
@@ -329,14 +322,12 @@ export function putStack(tx: WriteTx, input: PutStackInput, env: ControlEnv): St
   const revision = (existing?.revision ?? 0) + 1;
   const copies = copiesOf(existing, { ...input, revision }, existing?.releases?.good);
   const releases = nextReleases(existing?.releases, { ...input, revision });
-  if (input.failureAction !== undefined) {
-    assertManagersSupport(tx, 'deployments', 'automatic rollbacks of stacks');
-  }
   const content = {
     name: input.name,
     revision,
     ...(copies === undefined ? {} : { copies }),
-    ...(canRecordDeployments(tx) ? { releases, deployedAtMs: tx.nowMs } : {}),
+    releases,
+    deployedAtMs: tx.nowMs,
     ...defined({ failureAction: input.failureAction, isQuarantined: existing?.isQuarantined }),
     deployedBy: input.deployedBy,
     ...(input.source === undefined ? {} : { source: input.source }),

@@ -9,7 +9,6 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { assertNoStandby } from '../../replication/guards.ts';
 import { NodeSet } from '../../scheduler/node-set.ts';
 import { isBackupOf, type BackedUpVolume } from '../../volumes/copy-backups.ts';
@@ -122,9 +121,6 @@ function startRestore(
   const active = groupId === undefined ? activeRestore(index, parts[0], requested) : undefined;
   if (active !== undefined) {
     return active;
-  }
-  if (replace) {
-    assertManagersSupport(tx, 'volumeRecords', 'restores that replace a volume');
   }
   const origins = parts.flatMap(({ origin }) => origin ?? []);
   const sources = origins.filter((origin) => isCopyLost(tx, origin));

@@ -1,9 +1,7 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import {
-  isDataDirectory,
   isRenaming,
   isTransferActive,
-  supports,
   type Node,
   type SetTransfer,
   type Volume,
@@ -12,14 +10,12 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { nodeTitle } from '../../nodes/node-name.ts';
 import { enlistStandby } from '../../replication/set-switch.ts';
 import { activeStandbys, hasStandbys, isMember, setOf } from '../../replication/sets.ts';
 import { NodeSet } from '../../scheduler/node-set.ts';
 import { isGlobal } from '../../volumes/claims.ts';
 import {
-  canTransfer,
   chooseTarget,
   colocatedCopies,
   transferBlockerOf,
@@ -81,7 +77,6 @@ type MoveOptions = ControlEnv &
   Pick<MoveVolumeInput, 'to' | 'replace'> & { readonly nodes: NodeSet; readonly drain?: boolean | undefined };
 
 function startMove(tx: WriteTx, source: Volume, options: MoveOptions): VolumeTransfer {
-  assertManagersSupport(tx, 'volumeRecords', 'volume moves');
   const index = new VolumeIndex(tx);
   const requested = resolveTarget(tx, options.to);
   const sources = colocatedCopies(index, source);
@@ -129,11 +124,6 @@ function setOfAll(tx: ReadTx, sources: readonly Volume[]): VolumeSet | undefined
 }
 
 function prepareSwitchover(tx: WriteTx, set: VolumeSet, target: Node): SetTransfer {
-  if (!supports(target, 'volumeSets')) {
-    throw precondition(
-      `${nodeTitle(tx, target.id)} runs a version of Skep that cannot replicate volumes; upgrade it`,
-    );
-  }
   enlistStandby(tx, set, target.id);
   return { id: set.id, kind: 'switchover' };
 }
@@ -150,9 +140,6 @@ function assertCanSend(tx: ReadTx, source: Volume, requested: Node | undefined):
     throw precondition(
       `${nodeName}, which has volume ${name}, is unavailable; bring it back online, or ${remedy}`,
     );
-  }
-  if (!canTransfer(tx.get('node', nodeId))) {
-    throw precondition(`${nodeName} runs a version of Skep that cannot send volumes; upgrade it`);
   }
 }
 
@@ -177,9 +164,6 @@ export function createTransfer(
   const active = overlappingTransfer(new VolumeIndex(tx).activeTransfers(), transfer);
   if (active !== undefined) {
     throw transferInProgressError(tx, active);
-  }
-  if (transfer.groupId !== undefined || transfer.volumes.some(({ name }) => isDataDirectory(name))) {
-    assertManagersSupport(tx, 'copyMarks', 'transfers of directories and stacks');
   }
   return tx.create('volumeTransfer', { ...transfer, phase: 'copying' });
 }

@@ -1,8 +1,7 @@
 import { SwarmError } from '@skep/kernel';
-import { isDataDirectory, supports, type Service, type Volume, type VolumeUser } from '@skep/model';
+import { isDataDirectory, type Service, type Volume, type VolumeUser } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { nodeTitle } from '../../nodes/node-name.ts';
 import { assertNoStandby, assertNotStandby } from '../../replication/guards.ts';
 import { displaceWaitingSlots, ensureCopy, mergeUsers, repinServices } from '../../volumes/bindings.ts';
@@ -45,7 +44,6 @@ export interface UseVolumeInput {
  * @throws SwarmError `not_found`, `failed_precondition`, `invalid_argument`.
  */
 export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
-  assertManagersSupport(tx, 'volumeRecords', 'volume bindings');
   const { volume: name } = input;
   const node = resolveTarget(tx, input.node) ?? resolveNode(tx, input.node);
   const title = nodeTitle(tx, node.id);
@@ -228,8 +226,8 @@ export function copyToForget(
       `${name} on ${copy.nodeName} holds the data of service ${services.join(', ')}; to start without it, add --force (force=true)`,
     );
   }
-  const canTrack = !isCopyLost(tx, copy) && supports(tx.get('node', copy.nodeId), 'copyLineage');
-  return { copy, isTracked: canTrack && isDataDirectory(name) };
+
+  return { copy, isTracked: !isCopyLost(tx, copy) && isDataDirectory(name) };
 }
 
 /** Starts the recovery of a cluster that was restored from a backup: its services wait for their data. */

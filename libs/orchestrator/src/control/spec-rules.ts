@@ -1,8 +1,8 @@
 import { isDeepEqual, isSwarmError, type SwarmError } from '@skep/kernel';
 import { DATA_SOURCES_LABEL, FILE_DIGEST_LABEL, type ServiceSpec } from '@skep/model';
 
-/** A validation that a released version did not have, so that a stored spec may violate it. */
-export interface NewerRule {
+/** A validation that applies only to what a request changes, like validation ratcheting in Kubernetes. */
+export interface SpecRule {
   /** Returns the fields that `assert` reads. */
   readonly input: (spec: ServiceSpec) => unknown;
   readonly assert: (spec: ServiceSpec) => void;
@@ -12,8 +12,8 @@ export interface NewerRule {
  * Applies the rules. A violation passes if one of the `accepted` specs has it too, with the same input, so that a stored
  * spec can still be scaled, updated in other fields and rolled back to.
  */
-export function assertNewerRules(
-  rules: readonly NewerRule[],
+export function assertRules(
+  rules: readonly SpecRule[],
   spec: ServiceSpec,
   accepted: readonly ServiceSpec[],
 ): void {
@@ -28,7 +28,7 @@ export function assertNewerRules(
   }
 }
 
-function violationOf({ assert }: NewerRule, spec: ServiceSpec): SwarmError | undefined {
+function violationOf({ assert }: SpecRule, spec: ServiceSpec): SwarmError | undefined {
   try {
     assert(spec);
     return undefined;
@@ -40,7 +40,7 @@ function violationOf({ assert }: NewerRule, spec: ServiceSpec): SwarmError | und
   }
 }
 
-/** The input of the rules for labels. Earlier releases stored any label. */
+/** The input of the rules for labels.  */
 export function skepLabelsOf({ labels, task }: ServiceSpec): unknown {
   return [labels, task.container.labels].map((all = {}) =>
     Object.fromEntries(
