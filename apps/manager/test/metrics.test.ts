@@ -211,7 +211,7 @@ test('counts rejected requests by error code', async () => {
 test('the documentation lists exactly the exported metrics', async () => {
   const { text } = await server.request('GET', '/metrics', { headers: viewer });
   const exported = [...text.matchAll(/^# TYPE (skep_\w+)/gm)].map(([, name]) => name);
-  const page = readFileSync(join(ROOT, 'docs/operations/monitoring.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8');
   const documented = [...page.matchAll(/^\| `(skep_\w+)/gm)].map(([, name]) => name);
   expect(documented.sort()).toEqual(exported.sort());
 });

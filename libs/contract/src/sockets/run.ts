@@ -5,7 +5,7 @@ import { OneOffOptions } from '@skep/model';
 /**
  * Returns the path of the run WebSocket, `GET /api/v1/services/{service}/run`, which runs a one-off task of a service.
  * The task lives as long as the connection. All frames except `start` are those of the exec WebSocket, and `close`
- * stops the task gracefully. docs/services/run.md describes the protocol.
+ * stops the task gracefully. docs/reference/api-protocols.md describes the protocol.
  */
 export function runPath(service: string): string {
   return `/services/${encodeURIComponent(service)}/run`;

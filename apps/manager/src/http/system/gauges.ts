@@ -10,7 +10,7 @@ const VOLUME_SET = ['volume', 'set_id'] as const;
 
 /**
  * The metrics that are collected on each scrape: help text, then labels. Names and units follow Prometheus conventions.
- * They are documented in docs/operations/monitoring.md.
+ * They are documented in docs/reference/metrics.md.
  */
 const GAUGES = {
   skep_nodes: ['Number of nodes in the cluster.', 'role', 'state', 'availability'],

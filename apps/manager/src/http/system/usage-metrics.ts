@@ -8,7 +8,7 @@ import { measureRoutes } from '../domains/route-usage.ts';
 import { isRunning } from '../usage/current-usage.ts';
 import { firstByName } from './series-limit.ts';
 
-/** Metric names by usage field. They are documented in docs/operations/monitoring.md. */
+/** Metric names by usage field. They are documented in docs/reference/metrics.md. */
 const NODE_METRICS = {
   cpuSecondsTotal: 'skep_node_cpu_seconds_total',
   cpus: 'skep_node_cpus',
