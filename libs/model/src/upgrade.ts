@@ -83,7 +83,7 @@ export const UpgradeReport = z.object({
       attempt: z.int(),
       /** Absent while the installer runs, and if it was interrupted. */
       exitCode: z.int().optional(),
-      /** True if the installer's process exists. Agents before 0.4.0 do not report it. */
+      /** True if the installer's process exists. */
       isRunning: z.boolean().optional(),
       /** The end of the installer's output. */
       words: z.string().max(4_000),

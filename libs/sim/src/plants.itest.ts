@@ -86,7 +86,6 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   discardFetchedUsage: ['controllers', 1, 'anytime_newLeaderHasHistory'],
   discardUsageBackfill: ['controllers', 19, 'eventually_usageIsReplicated'],
   forgetInstallation: ['controllers', 13, 'anytime_upgradeLimitHolds'],
-  noTakeover: ['controllers', 1, 'eventually_upgradeCompletes'],
   forgetDeployedCommit: ['controllers', 2, 'anytime_oneDeployPerCommit'],
   fetchFromStaleMirror: ['controllers', 2, 'anytime_commitsDeployInOrder'],
   deposedLeaderAcksWebhook: ['controllers', 48, 'anytime_webhookReachesLeader'],

@@ -4,7 +4,7 @@ import { MANAGER_LEVEL, type AuditHead, type HistoryEntry } from '@skep/model';
 import { applyEntry, type AppliedEntry } from './apply.ts';
 import { StateDigest, digestTables } from './digest.ts';
 import { decodeEntry, type Entry } from './entry.ts';
-import { planMigration } from './migrations/plan-migration.ts';
+import { MIGRATE, planMigration } from './migrations/plan-migration.ts';
 import { Overlay } from './overlay.ts';
 import { compileActions, type Planned } from './plan.ts';
 import { StateView } from './read-view.ts';
@@ -72,6 +72,15 @@ export class Store {
           nowMs,
           level,
         }));
+  }
+
+  /** Migrates a store that belongs to no Raft group, such as the state of a backup. */
+  migrateAlone({ nowMs }: { readonly nowMs: number }): void {
+    if (!this.isMigrated) {
+      const entry = { id: 'migration', level: this.#state.level, atMs: nowMs, actions: [MIGRATE] };
+      const { error } = this.apply(entry, this.logIndex + 1);
+      assert(error === undefined, `failed to migrate the state: ${String(error?.message)}`);
+    }
   }
 
   /**

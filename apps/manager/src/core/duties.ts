@@ -27,8 +27,9 @@ export class Duties implements OnApplicationBootstrap, OnApplicationShutdown {
     return duty;
   }
 
+  /** Registers the duties of a feature that observes the cluster, which it also does during an upgrade. */
   addAll({ leader, follower }: DutySet): void {
-    leader.forEach((duty) => this.add(duty));
+    leader.forEach((duty) => this.add(duty, 'anyLeader'));
     follower.forEach((duty) => this.add(duty, 'follower'));
   }
 

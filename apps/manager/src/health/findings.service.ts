@@ -22,7 +22,7 @@ export class FindingsService {
     @Inject(Duties) duties: Duties,
   ) {
     this.#monitor = new HealthMonitor({ ...duties.ports, observe: () => this.#observe() });
-    duties.add(new ControllerLoop(duties.ports, () => this.#monitor));
+    duties.add(new ControllerLoop(duties.ports, () => this.#monitor), 'anyLeader');
   }
 
   /** Adds the state that a feature keeps in memory to the input of the checks. */

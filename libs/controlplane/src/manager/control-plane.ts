@@ -1,4 +1,4 @@
-import { resolvesWithin, systemClock } from '@skep/io/timers';
+import { pollUntil, resolvesWithin, systemClock } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, formatHostPort, hostOf, withPort, Listeners } from '@skep/kernel';
 import type { AuditHead, HistoryEntry, NodeRole } from '@skep/model';
 import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
@@ -35,6 +35,7 @@ import { readOrCreateIdentity, type Bootstrap, finishBootstrap } from './startup
 import { finishForcedStart } from './startup/forced-start.ts';
 
 const REPLAY_TIMEOUT_MS = 10 * 60_000;
+const MIGRATION_TIMEOUT_MS = 2 * 60_000;
 const SET_POLL_WAIT_MS = 500;
 
 /**
@@ -102,6 +103,9 @@ class Manager implements ControlPlane {
     // Until the stored log is replayed, a read would show the state of the last snapshot.
     await this.waitApplied(raft.status().commit, REPLAY_TIMEOUT_MS);
     this.#components.startAdmission();
+    if (origin.kind === 'restore' || origin.kind === 'forceNewCluster') {
+      await this.#waitForMigration();
+    }
     await finishStart(this, { ...options, bootstrap: this.#bootstrap, newId });
     this.#components.membership.check();
     this.#stopWatchingCertificate = watchCertificate({
@@ -121,6 +125,16 @@ class Manager implements ControlPlane {
         this.#components.setApiUrl(options.onAddressChanged?.(ip));
       },
     });
+  }
+
+  /** The only member of a group migrates its state as soon as it leads. */
+  async #waitForMigration(): Promise<void> {
+    const { replica, leadership } = this.#components;
+    const isDone = (): boolean => leadership.isLeading && replica.store.isMigrated;
+    if (!(await pollUntil(isDone, { timeoutMs: MIGRATION_TIMEOUT_MS, intervalMs: 10 }))) {
+      const cause = leadership.failures()[0]?.error ?? 'this manager did not become the leader';
+      throw new SwarmError('unavailable', `failed to open the saved state: ${cause}`);
+    }
   }
 
   #observe(status: RaftStatus): void {

@@ -15,12 +15,15 @@ import { CaRotationController, type CaRotationPorts } from '../cluster/ca-rotati
 import { caRotationEnv } from '../cluster/ca-rotation/rotation-env.ts';
 import type { Dispatcher } from '../cluster/dispatcher/dispatcher.ts';
 import { LeaseController, type LeasePorts } from '../cluster/leases/lease-controller.ts';
+import { MigrationController, type MigrationPorts } from '../cluster/upgrades/migration-controller.ts';
+import type { MigrationCopy } from '../cluster/upgrades/migration-copy.ts';
 import type { RaftHandle } from '../consensus/driver/raft-handle.ts';
 import { ControllerLoop, type LoopLog } from '../consensus/leadership/controller.ts';
 import type { LeaderDuty } from '../consensus/leadership/leadership.ts';
 import { catchUp } from '../consensus/state/catch-up.ts';
 import type { Replica } from '../consensus/state/replica.ts';
 import type { ComponentPorts } from '../consensus/state/state-access.ts';
+import { createBackup } from '../features/backups/create-backup.ts';
 import { DrillRunner, type DrillPorts } from '../features/backups/drill/drill-runner.ts';
 import { ScratchCollector, withoutDrills } from '../features/backups/drill/scratch-volumes.ts';
 import { DeploymentController } from '../features/deployments/deployment-controller.ts';
@@ -77,6 +80,30 @@ export function leaseDuty(
     onApplied: (callback) => replica.store.onApplied(callback),
   };
   return new ControllerLoop(ports, (term) => new LeaseController(ports, term));
+}
+
+/** Connects the migration of the state to Raft and to the copy on disk. */
+export function migrationDuty(
+  base: ComponentPorts & { readonly log: LoopLog; readonly nodeId: string },
+  { replica, raft }: { readonly replica: Replica; readonly raft: RaftHandle },
+  copy: MigrationCopy,
+): LeaderDuty {
+  const ports: MigrationPorts = {
+    ...base,
+    replica,
+    memberIds: () => raft.status().members.map(({ nodeId }) => nodeId),
+    transferLeadership: (nodeId) => raft.transferLeadership(nodeId),
+    keepCopy: async () => {
+      const { id: clusterId = '', unlockKey } = replica.store.view().cluster() ?? {};
+      const parts = { raft, replica, clusterId, clock: base.clock };
+      await copy.write(unlockKey, async (passphrase) => (await createBackup(parts, passphrase)).file);
+      return copy.path;
+    },
+  };
+  return new ControllerLoop(
+    { ...base, timers: processTimers },
+    (term) => new MigrationController(ports, term),
+  );
 }
 
 /** Covers a renewal, and the wait for the node's manager and proxy. */

@@ -38,6 +38,7 @@ import {
   type ManagerInfo,
 } from '../cluster/membership/manager-list.ts';
 import { MembershipController } from '../cluster/membership/membership-controller.ts';
+import { MigrationCopy } from '../cluster/upgrades/migration-copy.ts';
 import { PackageCopier } from '../cluster/upgrades/package-copier.ts';
 import { PackageStore } from '../cluster/upgrades/package-store.ts';
 import { UpgradeService } from '../cluster/upgrades/upgrade-service.ts';
@@ -63,6 +64,7 @@ import {
   deploymentDuty,
   drillDuties,
   leaseDuty,
+  migrationDuty,
   streamDuties,
   volumeDuties,
 } from './leader-duties.ts';
@@ -105,12 +107,13 @@ export class ManagerComponents {
   readonly #outcomes = new RequestOutcomes();
   readonly #guard: StateGuard;
   readonly #keyLock: Autolock;
+  readonly #copy: MigrationCopy;
   identity: NodeIdentity;
   /** Handles requests that followers forward. */
   handler: ForwardedRequestHandler | undefined;
 
   constructor({ options, identity, newId }: ManagerConfig) {
-    const { log, keyEncryptionKey } = options;
+    const { log } = options;
     this.#options = options;
     this.#apiUrl = options.apiUrl;
     this.#log = log;
@@ -171,7 +174,8 @@ export class ManagerComponents {
       term: () => this.raft.status().term,
       newId,
     });
-    this.#keyLock = new Autolock({ log, raft: this.raft, replica: this.replica }, keyEncryptionKey);
+    this.#copy = new MigrationCopy(options.raftDir);
+    this.#keyLock = this.#newAutolock();
     this.followers = this.#newFollowerServer();
     this.backups = this.#newBackups(ports);
     const { drills, collector } = drillDuties({ ...ports, log: log.child({ component: 'drills' }) }, this);
@@ -179,10 +183,11 @@ export class ManagerComponents {
     const volumes = volumeDuties({ ...ports, log: log.child({ component: 'volumes' }) }, this);
     this.transfers = volumes.transfers;
     this.replication = volumes.replication;
-    this.leadership = new Leadership([...this.#leaderDuties(ports), ...Object.values(volumes)]);
-    [oneOffTasks, collector].forEach((duty) => this.leadership.add(duty));
+    this.leadership = new Leadership([], () => this.replica.store.isMigrated);
+    this.#addCoreDuties(ports);
+    [...Object.values(volumes), oneOffTasks, collector].forEach((duty) => this.leadership.add(duty));
     this.leadership.add(deploymentDuty(ports, this.replica.store, log.child({ component: 'deployments' })));
-    this.leadership.add(leaseDuty({ ...ports, log: log.child({ component: 'leases' }) }, this));
+    this.leadership.add(leaseDuty({ ...ports, log: log.child({ component: 'leases' }) }, this), 'anyLeader');
     this.leadership.add(caRotationDuty(caPorts, this));
     this.leadership.add(auditChainDuty(ports, this.replica.store, log.child({ component: 'audit' })));
     this.#guard = this.#newStateGuard();
@@ -228,6 +233,12 @@ export class ManagerComponents {
       },
       onFatal: this.#options.onFatal,
     });
+  }
+
+  #newAutolock(): Autolock {
+    const { raft, replica } = this;
+    const rekeyFiles = this.#copy.rekey.bind(this.#copy);
+    return new Autolock({ log: this.#log, raft, replica, rekeyFiles }, this.#options.keyEncryptionKey);
   }
 
   #newLeaderLink(): LeaderLink {
@@ -305,7 +316,7 @@ export class ManagerComponents {
     };
   }
 
-  #leaderDuties(ports: ComponentPorts): LeaderDuty[] {
+  #addCoreDuties(ports: ComponentPorts): void {
     const loops = (this.#options.loops ?? leaderLoops)({
       ...ports,
       log: this.#log.child({ component: 'loops' }),
@@ -321,32 +332,34 @@ export class ManagerComponents {
       this.#applySnapshotPolicy();
       this.dispatcher.resync();
     });
-    return [
-      {
-        start: () => {
-          this.#log.info({ term: this.raft.status().term }, 'this manager became the leader');
-          this.dispatcher.leadershipGained();
-        },
-        stop: () => {
-          this.dispatcher.leadershipLost();
-          this.#log.info({ term: this.raft.status().term }, 'this manager is no longer the leader');
-        },
+    const dispatcher: LeaderDuty = {
+      start: () => {
+        this.#log.info({ term: this.raft.status().term }, 'this manager became the leader');
+        this.dispatcher.leadershipGained();
       },
-      loops,
-      this.upgrades.loop,
-      this.backups,
-      {
-        start: () => {
-          this.membership.announced(this.nodeId, { apiUrl: this.#apiUrl, level: MANAGER_LEVEL });
-          this.membership.start();
-          this.#emitStatus();
-        },
-        stop: () => {
-          this.membership.stop();
-          this.#emitStatus();
-        },
+      stop: () => {
+        this.dispatcher.leadershipLost();
+        this.#log.info({ term: this.raft.status().term }, 'this manager is no longer the leader');
       },
-    ];
+    };
+    const membership: LeaderDuty = {
+      start: () => {
+        this.membership.announced(this.nodeId, { apiUrl: this.#apiUrl, level: MANAGER_LEVEL });
+        this.membership.start();
+        this.#emitStatus();
+      },
+      stop: () => {
+        this.membership.stop();
+        this.#emitStatus();
+      },
+    };
+    this.leadership.add(dispatcher, 'anyLeader');
+    this.leadership.add(loops);
+    this.leadership.add(this.upgrades.loop, 'anyLeader');
+    this.leadership.add(this.backups);
+    this.leadership.add(membership, 'anyLeader');
+    const migrationPorts = { ...ports, nodeId: this.nodeId, log: this.#log.child({ component: 'upgrade' }) };
+    this.leadership.add(migrationDuty(migrationPorts, this, this.#copy), 'anyLeader');
   }
 
   setApiUrl(apiUrl: string | undefined): void {

@@ -3,9 +3,9 @@ import { sessionLevelOf, type Node, type NodeSpec } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { nameOfNode } from '../nodes/node-name.ts';
+import { assertCanBecomeManager } from '../upgrade/cluster-version.ts';
 import { removeAttachmentsOf } from './attachment.ts';
 import { assertPrintableName, assertVersion } from './env.ts';
-import { assertCanBecomeManager } from './new-manager.ts';
 import { assertNothingRunsTwice } from './node-failover.ts';
 import { resolveNode } from './resolve.ts';
 
@@ -29,7 +29,7 @@ export function updateNode(tx: WriteTx, input: UpdateNodeInput): Node {
     assertNotLastManager(tx, node.id);
   }
   if (node.spec.role === 'worker' && input.spec.role === 'manager') {
-    assertCanBecomeManager(tx, nameOfNode(node), sessionLevelOf(node.description));
+    assertCanBecomeManager(nameOfNode(node), sessionLevelOf(node.description));
   }
   return tx.update('node', { ...node, changedFrom: node.version, spec: input.spec });
 }

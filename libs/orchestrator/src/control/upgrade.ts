@@ -11,9 +11,6 @@ import {
   type UpgradePlan,
 } from '../upgrade/plan.ts';
 import type { ControlEnv } from './env.ts';
-import { usesProjects } from './projects.ts';
-import { usesSecondFactors } from './second-factor.ts';
-import { usesSso } from './sso-settings.ts';
 
 export interface UpgradeInput extends Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'> {
   readonly packages: readonly UpgradePackage[];
@@ -37,40 +34,8 @@ export function isInstalling(tx: ReadTx, nodeId: string): boolean {
   );
 }
 
-/** Whether an upgrade is running under a leader that is too old to know of it. Managers of 0.1.0 report no level. */
-export function isUnknownToLeader(tx: ReadTx, leaderId: string): boolean {
-  const leader = tx.get('node', leaderId);
-  return (
-    latestUpgrade(tx)?.state === 'running' && leader !== undefined && leader.manager?.level === undefined
-  );
-}
-
 export function planClusterUpgrade(tx: ReadTx, packages: readonly UpgradePackage[]): UpgradePlan {
-  const plan = planUpgrade(tx.list('node'), packages, {
-    isLocked: tx.cluster()?.spec.autoLockManagers ?? false,
-  });
-  const blockers = [
-    ...(usesSecondFactors(tx) ? [SECOND_FACTOR_BLOCKER] : []),
-    ...(usesProjects(tx) ? [PROJECTS_BLOCKER] : []),
-    ...(usesSso(tx) ? [SSO_BLOCKER] : []),
-  ];
-  return installsOldManager(tx, plan) ? { ...plan, blockers: [...plan.blockers, ...blockers] } : plan;
-}
-
-const PROJECTS_BLOCKER =
-  'managers before 0.4.0 do not support projects, users with the role none, or limited tokens; a cluster that has had a project cannot be downgraded';
-
-const SSO_BLOCKER =
-  'managers before 0.4.0 accept the tokens of users whom the identity provider has disabled; first run "swarm sso rm", and "swarm user rm" for each of its users';
-
-const SECOND_FACTOR_BLOCKER =
-  'managers before 0.4.0 accept a password without its second factor; first run "swarm update --require-second-factor off", and "swarm user update --reset-second-factor" for each user who has one';
-
-function installsOldManager(tx: ReadTx, { nodes }: UpgradePlan): boolean {
-  return nodes.some(
-    (node) =>
-      tx.get('node', node.nodeId)?.manager !== undefined && /^0\.[1-3]\./.test(node.package?.version ?? ''),
-  );
+  return planUpgrade(tx.list('node'), packages, { isLocked: tx.cluster()?.spec.autoLockManagers ?? false });
 }
 
 /**
@@ -144,7 +109,7 @@ export function cancelUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
   return replaceUpgrade(tx, { ...upgrade, state: 'cancelled', decisions }, env);
 }
 
-/** Always recreates the object, because older managers skip upgrades and so no entry may depend on one. */
+/** Replaces the latest upgrade unconditionally. Of concurrent writes, `latestUpgrade` picks the one with more decisions. */
 export function replaceUpgrade(
   tx: WriteTx,
   upgrade: Omit<Upgrade, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs'>,

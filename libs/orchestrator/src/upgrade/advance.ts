@@ -16,8 +16,6 @@ export interface ObservedNode {
   readonly isReady: boolean;
   /** The version that the node reports, including the manager's if it differs. */
   readonly version: string;
-  /** Whether the agent reports installations. A downgraded agent may not. */
-  readonly reportsInstallations: boolean;
   /** Undefined on workers. */
   readonly manager: { readonly isLeader: boolean; readonly isHealthy: boolean } | undefined;
   /** The tasks that have been running stably on the node. */
@@ -91,13 +89,7 @@ const isInProgress = ({ step, failure }: UpgradeNode): boolean =>
   failure === undefined && (step === 'installing' || step === 'watching');
 
 /** Returns why an installer may still restart a node that already runs the target version, if one may. */
-function installerProblem(
-  { sinceMs }: UpgradeNode,
-  { report, reportsInstallations }: ObservedNode,
-): string | undefined {
-  if (!reportsInstallations) {
-    return undefined;
-  }
+function installerProblem({ sinceMs }: UpgradeNode, { report }: ObservedNode): string | undefined {
   if (report === undefined || report.atMs < sinceMs) {
     return 'the node has not reported whether its installer has ended';
   }
@@ -231,7 +223,7 @@ class UpgradePass {
         failure: `the installer exited with code ${String(exitCode)}: ${installation.words}`.trimEnd(),
       };
     }
-    const problem = this.#healthProblem(node, observed, exitCode === 0 || !observed.reportsInstallations);
+    const problem = this.#healthProblem(node, observed, exitCode === 0);
     if (problem === undefined) {
       return this.#enter(node, 'watching');
     }

@@ -3,7 +3,7 @@ import type { ReadTx } from '@skep/store';
 
 import { nameOfNode } from '../nodes/node-name.ts';
 import type { ObservedCluster, ObservedNode } from './advance.ts';
-import { upgradeMethodOf, versionOfNode } from './plan.ts';
+import { versionOfNode } from './plan.ts';
 
 /** Tasks younger than this are not monitored, because they may fail for unrelated reasons. */
 const SETTLED_MS = 30_000;
@@ -31,7 +31,6 @@ export function observeCluster(tx: ReadTx, leader: UpgradeLeaderState): Observed
             name: nameOfNode(node),
             isReady: node.status.state === 'ready',
             version: versionOfNode(node),
-            reportsInstallations: upgradeMethodOf(node) !== undefined,
             manager:
               node.manager === undefined
                 ? undefined

@@ -1,4 +1,6 @@
 import {
+  MANAGER_LEVEL,
+  PREVIOUS_RELEASE,
   UPGRADE_LABEL,
   UpgradeMethod,
   isSameVersion,
@@ -7,6 +9,8 @@ import {
   type UpgradeNode,
   type UpgradePackage,
 } from '@skep/model';
+import coerce from 'semver/functions/coerce.js';
+import satisfies from 'semver/functions/satisfies.js';
 
 import { nameOfNode } from '../nodes/node-name.ts';
 
@@ -35,7 +39,7 @@ const ARCHITECTURES: Readonly<Record<string, UpgradePackage['architecture']>> = 
 
 export const versionOfNode = (node: Node): string => node.description?.engine.version ?? '';
 
-export function upgradeMethodOf(node: Node): UpgradeMethod | undefined {
+function upgradeMethodOf(node: Node): UpgradeMethod | undefined {
   return UpgradeMethod.safeParse(node.description?.engine.labels?.[UPGRADE_LABEL]).data;
 }
 
@@ -71,7 +75,7 @@ function packageFor(node: Node, packages: readonly UpgradePackage[]): UpgradePac
   }
   const method = upgradeMethodOf(node);
   if (method === undefined) {
-    return 'cannot be upgraded remotely: Skep is too old, or was not installed from a .deb or tarball; install the package on the host';
+    return 'cannot be upgraded remotely: Skep was not installed from a .deb or tarball; install the package on the host';
   }
   const machine = node.description?.platform.architecture ?? '';
   const architecture = ARCHITECTURES[machine] ?? machine;
@@ -93,6 +97,7 @@ function blockersOf(
   const unreachable = managers.filter(({ manager }) => manager?.reachability !== 'reachable').map(nameOfNode);
   return [
     ...(ids.size === 0 ? ['no node would change its version'] : []),
+    ...downgradeBlockers(managers, planned),
     ...(affected.length > 0 && unreachable.length > 0
       ? [
           `manager ${unreachable.join(', ')} is unreachable; bring it back online or demote it before upgrading managers`,
@@ -104,6 +109,24 @@ function blockersOf(
         ]
       : []),
   ];
+}
+
+/** A manager can return to the previous release until the state is migrated, and a worker at any time. */
+function downgradeBlockers(managers: readonly Node[], planned: readonly PlannedNode[]): string[] {
+  const installs = (range: string, { package: target }: PlannedNode): boolean =>
+    target !== undefined && satisfies(coerce(target.version) ?? '', range);
+  if (planned.some((node) => installs(`<${PREVIOUS_RELEASE}`, node))) {
+    return [`this version cannot run beside versions before ${PREVIOUS_RELEASE}`];
+  }
+  const isMigrated = managers.every(({ manager }) => manager?.level === MANAGER_LEVEL);
+  const isUndone = planned.some(
+    (node) => managers.some(({ id }) => id === node.nodeId) && installs(`~${PREVIOUS_RELEASE}`, node),
+  );
+  return isMigrated && isUndone
+    ? [
+        `the cluster state was migrated, so managers of ${PREVIOUS_RELEASE} cannot read it; to go back, restore the copy that the event cluster.migrated names`,
+      ]
+    : [];
 }
 
 export function initialNodes({ nodes }: UpgradePlan, nowMs: number): Upgrade['nodes'] {

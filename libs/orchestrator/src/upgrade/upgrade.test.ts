@@ -1,4 +1,7 @@
 import {
+  MANAGER_LEVEL,
+  MANAGER_LEVEL_MIN,
+  PREVIOUS_RELEASE,
   UPGRADE_LABEL,
   type Node,
   type Task,
@@ -8,7 +11,6 @@ import {
 } from '@skep/model';
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import { assertCanBecomeManager } from '../control/new-manager.ts';
 import {
   beginUpgrade,
   cancelUpgrade,
@@ -22,14 +24,14 @@ import { TestStore } from '../testing/test-store.ts';
 import { advanceUpgrade, orderFor } from './advance.ts';
 import { observeCluster } from './observe-cluster.ts';
 
-const OLD = '0.1.0';
-const NEW = '0.2.0-rc.1';
+const OLD = '1.1.0';
+const NEW = '1.2.0-rc.1';
 const DEB: UpgradePackage = {
   digest: 'a'.repeat(64),
   sizeBytes: 1,
   kind: 'deb',
   architecture: 'amd64',
-  version: '0.2.0~rc.1',
+  version: '1.2.0~rc.1',
 };
 const INPUT: UpgradeInput = {
   packages: [DEB],
@@ -256,24 +258,12 @@ describe('an upgrade', () => {
     hosts.begin();
     expect(hosts.finish().state).toBe('done');
   });
-
-  test('downgrades to a version whose agents do not report installations', () => {
-    hosts.begin();
-    hosts.faults.set('w1', 'old');
-    while (hosts.installed.length === 0) {
-      hosts.tick();
-    }
-    hosts.reports.clear();
-    hosts.version('w1', NEW, {});
-    hosts.faults.set('w1', 'silent');
-    expect(hosts.finish().state).toBe('done');
-  });
 });
 
 describe('an upgrade pauses at a node', () => {
   test.each([
     ['install', 'w1: the installer exited with code 100: dpkg: no'],
-    ['old', 'w1: the node runs 0.1.0 instead of 0.2.0~rc.1; installer output: dpkg: no'],
+    ['old', 'w1: the node runs 1.1.0 instead of 1.2.0~rc.1; installer output: dpkg: no'],
     ['hangs', 'w1: the installation timed out; installer output: dpkg: no'],
   ] as const)('whose installation fails (%s), and does not touch the others', (fault, failure) => {
     hosts.faults.set('w1', fault);
@@ -461,7 +451,7 @@ describe('upgrade preconditions', () => {
     hosts.add('w4');
     hosts.version('w4', OLD, { [UPGRADE_LABEL]: 'tar' });
     expect(beginError()).toMatch(
-      /host-w2: the node is down\nhost-w3: .*too old.*\nhost-w4: requires a tarball for amd64$/s,
+      /host-w2: the node is down\nhost-w3: .*not installed from.*\nhost-w4: requires a tarball for amd64$/s,
     );
     expect(hosts.begin({ skipMissing: true }).leftOut.map(({ nodeId }) => nodeId)).toEqual([
       'w2',
@@ -472,29 +462,20 @@ describe('upgrade preconditions', () => {
     expect(order()).toEqual(['w1', 'm2', 'm3', 'm1']);
   });
 
-  test('rejects a version without second factors while a user has one', () => {
-    const secondFactor = { factors: [], recoveryCodeSha256s: [] };
-    expect(planClusterUpgrade(hosts.view, [DEB]).blockers).toEqual([]);
-    hosts.run((tx) =>
-      tx.create('user', { id: 'u', name: 'ada', role: 'admin', passwordHash: '', secondFactor }),
-    );
-    expect(beginError()).toContain('accept a password without its second factor');
-    expect(planClusterUpgrade(hosts.view, [{ ...DEB, version: '0.4.0' }]).blockers).toEqual([]);
-    expect(() => assertCanBecomeManager(hosts.view, 'old', 9)).toThrow('does not support second factors');
+  const blockersOf = (version: string) => planClusterUpgrade(hosts.view, [{ ...DEB, version }]).blockers;
+  const setLevel = (id: string, level: number) =>
+    hosts.run((tx) => tx.patch('node', id, { manager: { ...tx.get('node', id)!.manager!, level } }));
+
+  test('rejects a version before the previous release', () => {
+    expect(blockersOf('0.3.9')).toEqual([expect.stringContaining('cannot run beside versions before')]);
   });
 
-  test('rejects a version without projects once the cluster has had one', () => {
-    hosts.run((tx) => tx.create('project', { id: 'old', name: 'old', isRemoved: true }));
-    expect(beginError()).toContain('a cluster that has had a project cannot be downgraded');
-    expect(() => assertCanBecomeManager(hosts.view, 'old', 9)).toThrow('does not support projects');
-  });
-
-  test('rejects a version without single sign-on while the provider has a user', () => {
-    const sso = { issuer: 'https://id.test', subject: 's', verifiedAtMs: 0 };
-    hosts.run((tx) => tx.create('user', { id: 'u', name: 'ada', role: 'admin', passwordHash: '', sso }));
-    expect(beginError()).toContain('swarm sso rm');
-    expect(planClusterUpgrade(hosts.view, [{ ...DEB, version: '0.4.0' }]).blockers).toEqual([]);
-    expect(() => assertCanBecomeManager(hosts.view, 'old', 9)).toThrow('does not support single sign-on');
+  test('allows the previous release on managers only until the last one is upgraded', () => {
+    ['m1', 'm2'].forEach((id) => setLevel(id, MANAGER_LEVEL));
+    setLevel('m3', MANAGER_LEVEL_MIN);
+    expect(blockersOf(PREVIOUS_RELEASE)).toEqual([]);
+    setLevel('m3', MANAGER_LEVEL);
+    expect(blockersOf(PREVIOUS_RELEASE)).toEqual([expect.stringContaining('restore the copy')]);
   });
 
   test('accepts any package kind for a host with a custom install command', () => {

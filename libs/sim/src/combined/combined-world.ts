@@ -34,7 +34,7 @@ export function combinedExtensions(scenario: CombinedScenario): Extensions {
         return CA_EXTENSIONS;
       case 'upgrade':
         // An older manager turns adoption and holds off.
-        return { upgrade: (context) => new UpgradeExtension(context, 0) };
+        return { upgrade: (context) => new UpgradeExtension(context) };
       default:
         return { [feature]: CONTROLLER_EXTENSIONS[`extension ${feature}`] };
     }

@@ -57,7 +57,6 @@ export const PLANTS = {
     'discardFetchedUsage',
     'discardUsageBackfill',
     'forgetInstallation',
-    'noTakeover',
     'forgetDeployedCommit',
     'fetchFromStaleMirror',
     'deposedLeaderAcksWebhook',

@@ -33,19 +33,17 @@ const OPERATOR_MS = 3_000;
 /** At every third pause, the operator starts a new upgrade instead of resuming. */
 const START_OVER_EVERY = 3;
 const REQUEST_TIMEOUT_MS = 20_000;
-const LEGACY_ELECTION_MS = 20_000;
 /** The share of installations during which the leadership moves. */
 const FAILOVER_SHARE = 0.5;
 
 /**
  * Upgrades the cluster once, with the real controllers and server. An operator starts the upgrade, and resumes it when it
- * pauses. In some runs one manager has version 0.1.0: it is skipped, and runs no upgrade duties until the upgrade is over.
+ * pauses.
  */
 export class UpgradeExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #settings: Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'>;
   readonly #hosts: ReadonlyMap<string, HostUpgrader>;
-  readonly #legacy: SimHost | undefined;
   /** The managers that have the package on their disk. */
   readonly #holders = new Set<string>();
   readonly #figures = { upgradeFailovers: 0, takeovers: 0 };
@@ -53,8 +51,7 @@ export class UpgradeExtension implements WorldExtension {
   #lastId = 0;
   readonly #ids = { newId: (): string => `upgrade${String((this.#lastId += 1))}` };
 
-  /** @param legacyShare the share of runs in which a manager has version 0.1.0 */
-  constructor(context: ExtensionContext, legacyShare = 0.5) {
+  constructor(context: ExtensionContext) {
     const { world, random } = context;
     this.#context = context;
     this.#settings = {
@@ -63,7 +60,6 @@ export class UpgradeExtension implements WorldExtension {
       timeoutMs: random.pick([30_000, 60_000]),
     };
     const managers = world.hosts.filter(({ role }) => role === 'manager');
-    this.#legacy = managers.length > 1 && random.chance(legacyShare) ? random.pick(managers) : undefined;
     const checker = new AnytimeUpgradeLimitHolds(this.#settings.parallel);
     const onInstall = (): void => {
       if (world.isSafetyPhase && random.chance(FAILOVER_SHARE)) {
@@ -77,11 +73,7 @@ export class UpgradeExtension implements WorldExtension {
 
   engineOf(nodeId: string): NodeDescription['engine'] {
     const version = this.#hosts.get(nodeId)?.version ?? '';
-    return { version, labels: nodeId === this.#legacy?.nodeId ? {} : { [UPGRADE_LABEL]: 'deb' } };
-  }
-
-  isLegacyManager(nodeId: string): boolean {
-    return nodeId === this.#legacy?.nodeId && this.#upgrade?.state !== 'done';
+    return { version, labels: { [UPGRADE_LABEL]: 'deb' } };
   }
 
   start(): void {
@@ -89,28 +81,16 @@ export class UpgradeExtension implements WorldExtension {
     world.queue.after(random.nextInt(Math.floor(world.scenario.safetyMs / 2)), () => {
       world.queue.every(OPERATOR_MS, () => this.#operate());
     });
-    world.queue.every(LEGACY_ELECTION_MS, () => {
-      if (world.isSafetyPhase && this.#legacy !== undefined && this.#upgrade?.state === 'running') {
-        this.#transferLeadership(this.#legacy);
-      }
-    });
   }
 
   duties(manager: ManagerParts): Duties {
-    const { nodeId, ports } = manager;
-    if (nodeId === this.#legacy?.nodeId) {
-      return {};
-    }
+    const { ports } = manager;
     const service = this.#newService(manager);
     ports.onApplied((applied) => service.onApplied(applied));
     manager.dispatcher.onSession((id) => service.loop.current?.onSession(id));
     const takeover = takeoverDuty(this.#context, manager, () => (this.#figures.takeovers += 1));
     const onElected: LeaderDuty = { start: () => this.#onElected(manager), stop: () => undefined };
-    // Planted bug: no follower takes the leadership from an outdated leader.
-    return {
-      leader: [service.loop, onElected],
-      follower: this.#context.plant === 'noTakeover' ? [] : [takeover],
-    };
+    return { leader: [service.loop, onElected], follower: [takeover] };
   }
 
   onApplied(tx: ReadTx, { events }: AppliedEntry): void {
@@ -121,7 +101,7 @@ export class UpgradeExtension implements WorldExtension {
 
   problem(): Problem | undefined {
     const outdated = [...this.#hosts]
-      .filter(([nodeId, { version }]) => version !== PACKAGE.version && nodeId !== this.#legacy?.nodeId)
+      .filter(([, { version }]) => version !== PACKAGE.version)
       .map(([nodeId]) => nodeId);
     const { state = 'not started', nodes = [] } = this.#upgrade ?? {};
     if (state === 'done' && outdated.length === 0) {
@@ -219,16 +199,12 @@ export class UpgradeExtension implements WorldExtension {
     }
   }
 
-  /** Uploads the package to the leader, then starts or resumes the upgrade. A 0.1.0 leader has no API for either. */
+  /** Uploads the package to the leader, then starts or resumes the upgrade. */
   #operate(): void {
-    const { world, random } = this.#context;
+    const { world } = this.#context;
     const leader = this.#leader();
     const plane = leader?.manager.plane;
     if (leader === undefined || plane === undefined || (this.#upgrade?.state ?? 'paused') !== 'paused') {
-      return;
-    }
-    if (leader === this.#legacy) {
-      this.#transferLeadership(random.pick(world.hosts.filter(({ role }) => role === 'manager')));
       return;
     }
     this.#holders.add(leader.nodeId);

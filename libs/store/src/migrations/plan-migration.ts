@@ -10,6 +10,8 @@ import { storedFormOf } from './stored-form.ts';
 const COMPLETE_DIGEST_LEVEL = 9;
 const BATCH_BYTES_MAX = ENTRY_BYTES_MAX / 2;
 
+export const MIGRATE = { op: 'migrate', k: 'cluster', level: MANAGER_LEVEL } as const;
+
 /**
  * Returns the actions of each entry that raises the state to today's level. The last entry migrates it atomically.
  *
@@ -17,9 +19,8 @@ const BATCH_BYTES_MAX = ENTRY_BYTES_MAX / 2;
  * earlier entries therefore give every manager the leader's objects, and the last one drops any others.
  */
 export function planMigration(state: StoreState): StoreAction[][] {
-  const migrate = { op: 'migrate', k: 'cluster', level: MANAGER_LEVEL } as const;
   if (state.level >= COMPLETE_DIGEST_LEVEL) {
-    return [[migrate]];
+    return [[MIGRATE]];
   }
   const replacements = KINDS.filter(isMerged).flatMap((k) =>
     [...state.tables[k].values()].map((object): ReplaceAction => ({
@@ -39,5 +40,5 @@ export function planMigration(state: StoreState): StoreAction[][] {
     batches.at(-1)?.push(action);
     bytes += size;
   }
-  return [...batches, [{ ...migrate, aligned: { after: state.logIndex, count: replacements.length } }]];
+  return [...batches, [{ ...MIGRATE, aligned: { after: state.logIndex, count: replacements.length } }]];
 }

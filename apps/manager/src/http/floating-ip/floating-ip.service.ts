@@ -28,6 +28,7 @@ export class FloatingIpService {
         provider: httpHookClient,
         auditCredentialUse: (use) => void auditLog.recordRepeatedCredentialUse(use),
       }),
+      'anyLeader',
     );
     findings.addSource(() => ({ floatingIpHook: this.hookStatus }));
   }

@@ -44,6 +44,7 @@ export class OutageAlerts {
         send: sendHeartbeat,
         auditCredentialUse: (use) => void auditLog.recordRepeatedCredentialUse(use),
       }),
+      'anyLeader',
     );
     findings.addSource(() => ({ heartbeat: this.heartbeat.current?.status }));
   }

@@ -26,6 +26,7 @@ export class SsoVerifier {
   ) {
     this.loop = duties.add(
       ssoLoop({ ...duties.ports, provider, randomBytes, confirmQuorum: () => controlPlane.catchUp() }),
+      'anyLeader',
     );
     findings.addSource(() => ({ sso: this.loop.current?.status }));
   }

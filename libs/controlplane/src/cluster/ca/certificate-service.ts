@@ -9,7 +9,7 @@ import {
 import { assertOutsideOverlays } from '@skep/orchestrator';
 import { trustedRootsOf } from '@skep/orchestrator/control/ca-rotation';
 import { encryptionProblemsOf } from '@skep/orchestrator/control/network-links';
-import { assertCanBecomeManager } from '@skep/orchestrator/control/new-manager';
+import { assertCanBecomeManager } from '@skep/orchestrator/upgrade/cluster-version';
 import type { ReadTx } from '@skep/store';
 import { digestOfToken, type ManagerAddress, type RpcRequest, type RpcResponse } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -132,7 +132,7 @@ export class CertificateService {
         assertSameRoots(tx, cluster);
         assertOutsideOverlays(tx, remoteAddress);
         if (role === 'manager') {
-          assertCanBecomeManager(tx, request.hostname ?? remoteAddress, reportedLevel(channel) ?? 0);
+          assertCanBecomeManager(request.hostname ?? remoteAddress, reportedLevel(channel) ?? 0);
         }
         tx.create('node', {
           id: nodeId,

@@ -54,6 +54,10 @@ export class StateGuard {
 
   /** Computes and reports the digest if one is due. Hashing the changes of all entries at once would block the event loop. */
   applied({ logIndex }: Pick<AppliedEntry, 'logIndex'>): void {
+    if (!this.#ports.store.isMigrated) {
+      // Managers may differ in what the migration aligns.
+      return;
+    }
     const entriesLeft = this.#check.entriesUntilDue(logIndex);
     if (entriesLeft > 0) {
       this.#ports.store.prepareDigest(entriesLeft);

@@ -21,7 +21,7 @@ export interface MembershipPorts extends ChangesState {
 /** The metadata that a manager sends when it connects to the leader. */
 export interface Announcement {
   readonly apiUrl: string | undefined;
-  /** The protocol level. Undefined for version 0.1.0. */
+  /** Undefined if the manager reports none. */
   readonly level: number | undefined;
 }
 

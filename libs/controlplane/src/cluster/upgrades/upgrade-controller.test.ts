@@ -10,7 +10,7 @@ const DEB: UpgradePackage = {
   sizeBytes: 4,
   kind: 'deb',
   architecture: 'amd64',
-  version: '0.2.0',
+  version: '1.2.0',
 };
 
 let state: MemoryState;
@@ -72,7 +72,7 @@ beforeEach(() => {
       status: { state: 'ready', addr: '' },
     }),
   );
-  version('n1', '0.1.0');
+  version('n1', '1.1.0');
   const input = { packages: [DEB], parallel: 1, monitorMs: 0, timeoutMs: 60_000, skipMissing: false };
   state.run((tx) => beginUpgrade(tx, input, state));
 });
@@ -94,14 +94,14 @@ test('notifies a node, serves its package, and completes its upgrade across a fa
   const { order } = service.server.report(report({ holds: [DEB.digest] }), 'n1');
   expect(order).toMatchObject({ do: 'install', attempt: 1 });
 
-  version('n1', '0.2.0');
+  version('n1', '1.2.0');
   const next = newLeader();
   const { run: id } = latestUpgrade(state.view)!;
   next.server.report(report({ installation: { run: id, attempt: 1, exitCode: 0, words: '' } }), 'n1');
   for (let index = 0; index < 3; index += 1) {
     await reconcile(next);
   }
-  expect(events()).toEqual(['Node host-n1 upgraded to 0.2.0', 'Upgrade completed']);
+  expect(events()).toEqual(['Node host-n1 upgraded to 1.2.0', 'Upgrade completed']);
   expect(next.server.report(report(), 'n1')).toEqual({ t: 'order', order: { do: 'end' } });
 });
 

@@ -11,6 +11,8 @@ export interface AutolockPorts {
   readonly log: Logger;
   readonly raft: Pick<RaftHandle, 'status' | 'readIndex' | 'setKeyEncryptionKey'>;
   readonly replica: Pick<Replica, 'store' | 'waitApplied'>;
+  /** Protects the other files that contain the state with the next key. */
+  rekeyFiles(previous: Uint8Array | undefined, next: Uint8Array | undefined): Promise<void>;
 }
 
 /** Applies the cluster's autolock setting to the local data key: wraps, unwraps or rewraps it. */
@@ -62,6 +64,9 @@ export class Autolock {
     if (isDeepEqual(key, this.#current)) {
       return;
     }
+    await this.#ports.rekeyFiles(this.#current, key).catch((error: unknown) => {
+      log.warn({ err: errorMessage(error) }, 'failed to apply the autolock setting to the copy of the state');
+    });
     await raft.setKeyEncryptionKey(key);
     this.#current = key;
     log.info(

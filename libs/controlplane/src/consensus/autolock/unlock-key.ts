@@ -9,7 +9,11 @@ const PATTERN = /^SWMKEY-1-[A-Za-z0-9+/]{43}$/;
 
 /** Generates an unlock key: the text form of the key that wraps the managers' data keys. */
 export function newUnlockKey(randomBytes: RandomBytes): string {
-  return PREFIX + Buffer.from(randomBytes(KEY_BYTES)).toString('base64').replace(/=+$/, '');
+  return formatUnlockKey(randomBytes(KEY_BYTES));
+}
+
+export function formatUnlockKey(key: Uint8Array): string {
+  return PREFIX + Buffer.from(key).toString('base64').replace(/=+$/, '');
 }
 
 /** @throws SwarmError `invalid_argument` if the text is not an unlock key. */

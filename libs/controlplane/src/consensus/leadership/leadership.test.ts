@@ -72,3 +72,21 @@ test('a stopped manager starts no duty when it wins an election', () => {
   expect(takeCalls()).toEqual(['stop follower']);
   expect(leadership.isLeading).toBe(false);
 });
+
+test('an interim leader runs only the duties for any leader, and restarts them after the migration', () => {
+  const calls: string[] = [];
+  let isMigrated = false;
+  const duty = (name: string) => ({
+    start: () => void calls.push(`+${name}`),
+    stop: () => void calls.push(`-${name}`),
+  });
+  const leadership = new Leadership([], () => isMigrated);
+  leadership.add(duty('sessions'), 'anyLeader');
+  leadership.add(duty('loops'));
+  leadership.observe({ isElected: true, term: 2 });
+  leadership.applied(2);
+  expect([leadership.isLeading, calls]).toEqual([true, ['+sessions']]);
+  isMigrated = true;
+  leadership.applied(2);
+  expect(calls).toEqual(['+sessions', '-sessions', '+sessions', '+loops']);
+});

@@ -8,40 +8,56 @@ export interface LeaderDuty {
   readonly failure?: ControllerFailure | undefined;
 }
 
-/** A `follower` duty runs whenever the leader duties do not, which includes elections. */
-export type DutyRole = 'leader' | 'follower';
+/**
+ * A `leader` duty needs a migrated state. An `anyLeader` duty also runs on an interim leader, which is one that waits for
+ * the other managers' upgrade. A `follower` duty runs whenever this manager does not lead, which includes elections.
+ */
+export type DutyRole = 'leader' | 'anyLeader' | 'follower';
+
+type Role = 'leader' | 'interimLeader' | 'follower';
+
+const DUTY_ROLES: Readonly<Record<Role, readonly DutyRole[]>> = {
+  leader: ['leader', 'anyLeader'],
+  interimLeader: ['anyLeader'],
+  follower: ['follower'],
+};
 
 /** The duties of one feature. A duty that has both roles is restarted at each role change. */
-export type DutySet = Readonly<Record<DutyRole, readonly LeaderDuty[]>>;
+export type DutySet = Readonly<Record<'leader' | 'follower', readonly LeaderDuty[]>>;
 
 /**
  * Starts the leader duties when this manager is elected and has applied the first entry of its own term, and stops them
  * when it loses the leadership. Before that entry, its state may be older than what was acknowledged to clients.
  */
 export class Leadership {
-  readonly #duties: Record<DutyRole, Set<LeaderDuty>>;
+  /** In the order in which they start. */
+  readonly #duties = new Set<{ readonly duty: LeaderDuty; readonly role: DutyRole }>();
+  readonly #isMigrated: () => boolean;
   /** The role whose duties are running; undefined after {@link stop}. */
-  #role: DutyRole | undefined = 'follower';
+  #role: Role | undefined = 'follower';
   #isElected = false;
   #term = 0;
   #appliedTerm = 0;
 
-  constructor(duties: readonly LeaderDuty[]) {
-    this.#duties = { leader: new Set(duties), follower: new Set() };
+  constructor(duties: readonly LeaderDuty[], isMigrated: () => boolean = () => true) {
+    this.#isMigrated = isMigrated;
+    duties.forEach((duty) => this.add(duty));
   }
 
   get isLeading(): boolean {
-    return this.#role === 'leader';
+    return this.#role === 'leader' || this.#role === 'interimLeader';
   }
 
   /** Adds a duty, and starts it if this manager has the role. Returns a function that stops and removes it. */
   add(duty: LeaderDuty, role: DutyRole = 'leader'): () => void {
-    this.#duties[role].add(duty);
-    if (this.#role === role) {
+    const entry = { duty, role };
+    const isDue = (): boolean => this.#role !== undefined && DUTY_ROLES[this.#role].includes(role);
+    this.#duties.add(entry);
+    if (isDue()) {
       duty.start();
     }
     return () => {
-      if (this.#duties[role].delete(duty) && this.#role === role) {
+      if (this.#duties.delete(entry) && isDue()) {
         duty.stop();
       }
     };
@@ -75,11 +91,12 @@ export class Leadership {
 
   #updateRole(): void {
     if (this.#role !== undefined) {
-      this.#become(this.#isElected && this.#appliedTerm === this.#term ? 'leader' : 'follower');
+      const leaderRole = this.#isMigrated() ? 'leader' : 'interimLeader';
+      this.#become(this.#isElected && this.#appliedTerm === this.#term ? leaderRole : 'follower');
     }
   }
 
-  #become(role: DutyRole | undefined): void {
+  #become(role: Role | undefined): void {
     const previous = this.#role;
     if (role === previous) {
       return;
@@ -93,7 +110,8 @@ export class Leadership {
     }
   }
 
-  #dutiesOf(role: DutyRole | undefined): LeaderDuty[] {
-    return role === undefined ? [] : [...this.#duties[role]];
+  #dutiesOf(role: Role | undefined): LeaderDuty[] {
+    const roles = role === undefined ? [] : DUTY_ROLES[role];
+    return [...this.#duties].flatMap((entry) => (roles.includes(entry.role) ? entry.duty : []));
   }
 }

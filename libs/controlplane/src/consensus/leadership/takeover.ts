@@ -1,5 +1,4 @@
 import { errorMessage } from '@skep/kernel';
-import { isUnknownToLeader } from '@skep/orchestrator/control/upgrade';
 import type { ReadTx } from '@skep/store';
 
 import type { ReadsState } from '../state/state-access.ts';
@@ -38,7 +37,7 @@ interface Observation {
 }
 
 /**
- * Decides whether a follower requests the leadership. A new leader needs time to record its level, so each leader gets one
+ * Decides whether a follower requests the leadership. A new leader needs time to accept the nodes, so each leader gets one
  * pass of grace, and more in a large cluster. The followers wait one more pass each, in the order of their IDs, so that
  * their requests do not race. The count restarts while nodes are returning, as after a power outage: another leader would
  * have to start over with them.
@@ -63,20 +62,13 @@ export function decideTakeover(
 const countReady = (tx: ReadTx): number =>
   tx.list('node').filter(({ status }) => status.state === 'ready').length;
 
-/** Returns why a follower would be a better leader, given the nodes that reach it. */
-function takeoverReason(tx: ReadTx, leaderId: string, contacts: readonly string[]): string | undefined {
-  if (isUnknownToLeader(tx, leaderId)) {
-    return 'the leader is too old to continue the upgrade';
-  }
+/** Whether most nodes reach this manager, but not the leader. */
+function isLeaderCutOff(tx: ReadTx, contacts: readonly string[]): boolean {
   const stranded = contacts.filter((id) => (tx.get('node', id)?.status.state ?? 'ready') !== 'ready');
-  const isMajority = stranded.length > 0 && stranded.length > countReady(tx);
-  return isMajority ? 'most nodes reach this manager but not the leader' : undefined;
+  return stranded.length > countReady(tx);
 }
 
-/**
- * Follower controller that takes the leadership from a leader that most nodes cannot reach, or from a 0.1.0 manager,
- * under which a running upgrade would stall.
- */
+/** Follower controller that takes the leadership from a leader that most nodes cannot reach. */
 export class LeadershipTakeover implements Controller {
   readonly #ports: TakeoverPorts;
   #stall: Stall | undefined;
@@ -88,20 +80,20 @@ export class LeadershipTakeover implements Controller {
   async reconcile(): Promise<number> {
     const ports = this.#ports;
     const { leaderId, managerIds } = ports.members();
-    const reason =
-      leaderId === undefined || leaderId === ports.nodeId
-        ? undefined
-        : ports.view((tx) => takeoverReason(tx, leaderId, ports.recentContacts()));
+    const isUnfit =
+      leaderId !== undefined &&
+      leaderId !== ports.nodeId &&
+      ports.view((tx) => isLeaderCutOff(tx, ports.recentContacts()));
     const { isDue, stall } = decideTakeover(this.#stall, {
       nodeId: ports.nodeId,
       managerIds,
-      unfitLeaderId: reason === undefined ? undefined : leaderId,
-      readyCount: reason === undefined ? 0 : ports.view(countReady),
+      unfitLeaderId: isUnfit ? leaderId : undefined,
+      readyCount: isUnfit ? ports.view(countReady) : 0,
       nodeCount: ports.view((tx) => tx.count('node')),
     });
     this.#stall = stall;
     if (isDue) {
-      ports.log.warn({ reason }, 'requesting leadership');
+      ports.log.warn({}, 'most nodes reach this manager but not the leader; requesting leadership');
       await ports.requestLeadership().catch((error: unknown) => {
         // The connection to the former leader may close before its response arrives.
         ports.log.debug({ err: errorMessage(error) }, 'the previous leader did not respond');

@@ -3,7 +3,9 @@ import { setImmediate } from 'node:timers/promises';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
+import { MANAGER_LEVEL_MIN } from '@skep/model';
 import type { WriteTx } from '@skep/store';
+import { aNode, aTask, oldStore } from '@skep/store/testing';
 
 import { Replica, type ReplicationPort } from './replica.ts';
 import { leaderContext } from './state-access.ts';
@@ -85,4 +87,19 @@ test('an update passes its term to Raft', async () => {
   const terms: unknown[] = [];
   await newReplica(undefined, [], terms).update({ ...leaderContext({ newId }), term: 4 }, bindIfNew('n1'));
   expect(terms).toEqual([4]);
+});
+
+test('before the migration, only the changes that an upgrade needs are accepted', async () => {
+  const replica = newReplica();
+  const node = { ...aNode('old'), spec: { role: 'manager' }, manager: { level: MANAGER_LEVEL_MIN } };
+  replica.store.restore(oldStore({ node: [node], task: [aTask('t', 's')] }).snapshot());
+  const leader = leaderContext({ newId });
+  const user = { ...leader, actor: { name: 'ada', from: 'here', via: 'token' } } as typeof leader;
+  const stopTask = (tx: WriteTx) => tx.patch('task', 't', { desiredState: 'shutdown' });
+  const refusal = 'changes are paused until all managers have the new version: upgrade or demote host-old';
+  await expect(replica.update(leader, bindIfNew('n1'))).rejects.toThrow(refusal);
+  await expect(replica.updateInBatches(leader, bindIfNew('n1'))).rejects.toThrow(refusal);
+  await expect(replica.update(user, stopTask)).rejects.toThrow(refusal);
+  expect(replica.plan(leader, stopTask).actions).toHaveLength(1);
+  expect(replica.plan(user, (tx) => tx.remove('node', 'old')).actions).toHaveLength(1);
 });

@@ -1,6 +1,7 @@
 import { Mutex, limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
+import { assertAllowedBeforeMigration } from '@skep/orchestrator/upgrade/cluster-version';
 import {
   Store,
   encodeEntry,
@@ -181,7 +182,12 @@ export class Replica {
 
   /** Plans a change without proposing it. Includes the history records of `fn` and of the context. */
   plan<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Planned<T> {
-    return this.store.plan(withHistory(context, fn), { nowMs: this.#options.clock.nowMs() });
+    const planned = this.store.plan(withHistory(context, fn), { nowMs: this.#options.clock.nowMs() });
+    if (!this.store.isMigrated) {
+      const kinds = planned.actions.map(({ k }) => k);
+      assertAllowedBeforeMigration(this.store.view(), kinds, context.actor.via === 'system');
+    }
+    return planned;
   }
 
   /**

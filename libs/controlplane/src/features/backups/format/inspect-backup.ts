@@ -22,7 +22,7 @@ export interface BackupContents {
  */
 export async function inspectBackup(file: Uint8Array, passphrase: string): Promise<BackupContents> {
   const { header, data, history } = await openBackup(file, passphrase);
-  const tx = await loadState(data);
+  const tx = await loadState(data, header.createdAtMs);
   const counts = KINDS.map((kind): [string, number] => [kind, tx.count(kind)]);
   return defined({
     clusterId: header.clusterId,
@@ -42,11 +42,12 @@ export interface SavedState {
 /** Throws like {@link inspectBackup}. */
 export async function readSavedState(file: Uint8Array, passphrase: string): Promise<SavedState> {
   const { header, data } = await openBackup(file, passphrase);
-  return { state: await loadState(data), createdAtMs: header.createdAtMs };
+  return { state: await loadState(data, header.createdAtMs), createdAtMs: header.createdAtMs };
 }
 
-async function loadState(data: Uint8Array): Promise<ReadTx> {
+async function loadState(data: Uint8Array, nowMs: number): Promise<ReadTx> {
   const store = new Store();
   await runStepsInSlices(store.restoreInSteps(data), 1, setImmediate);
+  store.migrateAlone({ nowMs });
   return store.view();
 }
