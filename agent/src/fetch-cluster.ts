@@ -11,8 +11,7 @@ export async function fetchCluster(
   const [nodes, cluster, upgrade, { nodeId }] = await Promise.all([
     swarm.call('listNodes').then(({ items }) => items),
     swarm.call('getCluster'),
-    // Older managers do not have this operation.
-    swarm.call('getUpgrade').catch(() => ({ rev: 0 })),
+    swarm.call('getUpgrade'),
     membership.info(),
   ]);
   return {

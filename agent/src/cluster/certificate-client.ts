@@ -21,7 +21,7 @@ import {
 import type { NodeTls } from './identity-store.ts';
 import { managerTlsOptions, openManagerSocket } from './manager-socket.ts';
 
-/** Clusters created before 0.4.0 start at 10.0.0.0. */
+/** The default pools, and the start of Docker's default pool, which a cluster may also use. */
 const USUAL_OVERLAY_RANGES = ['10.0.0.0/16', ...DEFAULT_ADDRESS_POOLS];
 
 export type IssuedIdentity = RpcResponse<'join'>;
@@ -72,7 +72,7 @@ function verifyingClient(
     timers: processTimers,
     managers: () => addrs,
     dialer: () => (addr, endpoint) => {
-      // Older managers reject unknown fields of a request, but ignore the query string.
+      // The manager reads this node's session level from the query string.
       const path = `${endpoint.path}?level=${String(SESSION_LEVEL)}`;
       const socket = openManagerSocket(addr, { ...endpoint, path }, tls);
       return socket.on('upgrade', (response) => {
@@ -99,7 +99,7 @@ export async function joinWithToken(
   return joinClient(addrs, request.token).call('join', { ...request, token: request.token.trim() });
 }
 
-/** Returns what a host must check before it joins. Older managers omit fields. @throws as {@link joinWithToken}. */
+/** Returns what a host must check before it joins. @throws as {@link joinWithToken}. */
 export async function fetchJoinInfo(
   addrs: readonly string[],
   token: string,

@@ -26,10 +26,6 @@ test('gets credentials from the leader after a redirect', async () => {
   expect(await getCredentials(await ports.openBroken(), follower)).toMatchObject({ id: request.image });
 });
 
-test('returns no credentials from a 0.1.0 manager', async () => {
-  expect(await getCredentials(await ports.open('/session', () => ({})))).toBeUndefined();
-});
-
 test('reports a rejection even if a later manager is unreachable', async () => {
   const refusal = await aManager(refusing(new SwarmError('permission_denied', 'no task of yours')));
   await expect(getCredentials(refusal, await ports.openBroken())).rejects.toThrow('no task of yours');

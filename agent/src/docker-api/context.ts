@@ -13,7 +13,7 @@ import type { LocalManager, SwarmApi } from './swarm/swarm-api.ts';
 
 /** Version information reported by `/version` and `/info`. */
 export interface ProductVersions {
-  /** For example `0.3.0`. */
+  /** For example `1.2.0`. */
   readonly product: string;
   readonly gitCommit?: string;
   /** RFC 3339. */

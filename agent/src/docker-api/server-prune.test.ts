@@ -135,9 +135,8 @@ const BOUND = { names: ['data'], bound: [{ name: 'data', services: ['db'] }] };
 test.each([
   ['a bound volume', BOUND, false, /service db; remove the service.*--force/],
   ['a stale copy', { names: ['data'], bound: [] }, true, /^$/],
-  ['a volume that a 0.3.0 leader needs', { names: ['data'] }, true, /a service or its rollback/],
   ['the volume of a task without a leader', undefined, true, /no leader/],
-  ['a volume of an earlier version without a leader', undefined, undefined, /no leader/],
+  ['a transferred volume without a leader', undefined, undefined, /no leader/],
   ['a standalone volume without a leader', undefined, false, /^$/],
 ])('checks the removal of %s', async (_title, response, wasUsedByTask, error) => {
   const { volumes } = harness.engine;

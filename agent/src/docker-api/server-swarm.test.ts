@@ -389,29 +389,6 @@ describe('services', () => {
     expect(created.text + inspected.text).not.toContain('hunter2');
   });
 
-  test.each([
-    new SwarmError('invalid_argument', 'registryLogin: unknown key "registryLogin"', {
-      fields: [{ path: 'registryLogin', code: 'unknown_key', message: 'unknown key "registryLogin"' }],
-    }),
-    new SwarmError('failed_precondition', 'logins to registries need newer managers than h2', {
-      details: { nodes: ['h2'] },
-    }),
-  ])('omits the credentials with a warning if the managers do not support them: $code', async (error) => {
-    const { call } = harness.swarm;
-    vi.spyOn(harness.swarm, 'call').mockImplementation((...args) =>
-      JSON.stringify(args).includes('registryLogin') ? Promise.reject(error) : call(...args),
-    );
-    const headers = {
-      'x-registry-auth': Buffer.from('{"username":"u","password":"p"}').toString('base64url'),
-    };
-    const created = await harness.call('POST', '/services/create', { body: SPEC, headers });
-    expect(created.json.Warnings).toEqual([expect.stringContaining('were not sent to the nodes')]);
-    const { ID, Version } = (await harness.call('GET', `/services/${String(created.json.ID)}`)).json;
-    const path = `/services/${String(ID)}/update?version=${String(Version.Index)}`;
-    const updated = await harness.call('POST', path, { body: SPEC, headers });
-    expect(updated.json.Warnings).toEqual(created.json.Warnings);
-  });
-
   test('returns Docker’s message when there is no leader', async () => {
     harness.swarm.failure = new SwarmError('unavailable', 'no quorum');
     const response = await harness.call('GET', '/services');

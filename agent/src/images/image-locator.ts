@@ -10,7 +10,7 @@ export class ImageLocator {
   }
 
   /**
-   * Returns undefined if the leader is unreachable, too old or failing: the node then uses the registry.
+   * Returns undefined if the leader is unreachable or failing: the node then uses the registry.
    * @throws SwarmError for the user, with a reason `image.*`: the name is ambiguous, or the image is gone.
    */
   async call<N extends 'findImage' | 'resolveImage' | 'spareImages'>(

@@ -1,5 +1,4 @@
 import { processTimers } from '@skep/io/timers';
-import { levelOf } from '@skep/model';
 import { type ImageReport, type NodeImage } from '@skep/wire';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
@@ -35,7 +34,7 @@ afterEach(() => {
 });
 
 test('reports at once on connect, and batches later changes', async () => {
-  reporter.connected(levelOf('imageSharing'));
+  reporter.connected();
   expect(sent).toEqual([{ t: 'images', port: 7946, images }]);
   images.push(anImage('built'));
   reporter.changed();
@@ -58,12 +57,12 @@ test('reports at once on connect, and batches later changes', async () => {
   reporter.changed();
   // Nothing has changed.
   expect(sent).toHaveLength(before);
-  reporter.connected(levelOf('imageSharing'));
+  reporter.connected();
   expect(sent).toHaveLength(before + 1);
 });
 
 test('reports a retagged name at once', () => {
-  reporter.connected(levelOf('imageSharing'));
+  reporter.connected();
   const names = ['docker.io/library/app:latest'];
   for (const id of ['b', 'c']) {
     images = [anImage('a'), { ...anImage(id), names }];
@@ -77,7 +76,7 @@ test('reports a retagged name at once', () => {
 test('reports at once that a local name was pushed or removed, because the leader would pin it', () => {
   const local = { ...anImage('b'), names: ['example.com/app:1'] };
   const pushed = { ...local, digests: ['example.com/app@sha256:1'] };
-  reporter.connected(levelOf('imageSharing'));
+  reporter.connected();
   for (const next of [[local], [], [local], [pushed]]) {
     images = next;
     reporter.changed();
@@ -89,10 +88,9 @@ test('reports at once that a local name was pushed or removed, because the leade
   expect(sent.at(-1)?.images).toEqual([pushed]);
 });
 
-test('sends nothing to an older manager or while disconnected', async () => {
-  reporter.connected(levelOf('imageSharing') - 1);
+test('sends nothing while disconnected', async () => {
   reporter.changed();
-  reporter.connected(levelOf('imageSharing'));
+  reporter.connected();
   reporter.disconnected();
   reporter.changed();
   await vi.advanceTimersByTimeAsync(10_000);

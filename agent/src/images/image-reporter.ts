@@ -1,5 +1,4 @@
 import { backoffMs, isDeepEqual, type Timers } from '@skep/kernel';
-import { sessionSupports } from '@skep/model';
 import { type ImageReport, type NodeImage } from '@skep/wire';
 
 /**
@@ -21,7 +20,7 @@ export interface ImageReporterPorts {
 /** Reports this node's images to the managers, at the start of each session and after changes. */
 export class ImageReporter {
   readonly #ports: ImageReporterPorts;
-  #isEnabled = false;
+  #isConnected = false;
   #lastReport: ImageReport | undefined;
   /** Cancels the timer of the current interval. Undefined if none is running. */
   #cancelTimer: (() => void) | undefined;
@@ -34,10 +33,10 @@ export class ImageReporter {
     this.#ports = ports;
   }
 
-  /** Starts reporting on a new session, if the manager's session level supports it. */
-  connected(managerLevel: number): void {
+  /** Starts reporting on a new session. */
+  connected(): void {
     this.disconnected();
-    this.#isEnabled = sessionSupports(managerLevel, 'imageSharing');
+    this.#isConnected = true;
     this.changed();
   }
 
@@ -49,7 +48,7 @@ export class ImageReporter {
   }
 
   disconnected(): void {
-    this.#isEnabled = false;
+    this.#isConnected = false;
     this.#lastReport = undefined;
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
@@ -58,7 +57,7 @@ export class ImageReporter {
 
   /** Call when images were added, removed or retagged. */
   changed(): void {
-    if (!this.#isEnabled) {
+    if (!this.#isConnected) {
       return;
     }
     if (this.#cancelTimer !== undefined && !this.#changesResolution()) {

@@ -116,10 +116,10 @@ export class NodeImages implements ClusterImages {
     this.#listener = undefined;
   }
 
-  connected(managerLevel: number): void {
+  connected(): void {
     // The advertised address may have changed.
     this.#ensureServer();
-    this.#reporter?.connected(managerLevel);
+    this.#reporter?.connected();
   }
 
   disconnected(): void {

@@ -25,7 +25,7 @@ import {
 import { assertTokenMayUseHost } from './token-check.ts';
 
 export interface RunningManager {
-  /** Empty if the manager was started by an older swarmd, which did not record it. */
+  /** Empty if it was not recorded when the manager started. */
   readonly version: string;
   readonly build: string;
   readonly isInstalled: boolean;

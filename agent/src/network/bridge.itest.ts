@@ -102,7 +102,7 @@ describe('a container that runs a DNS server', () => {
     expect(await inside('b', 'busybox nc -w 1 127.0.0.11 53 </dev/null && echo open')).toBe('open');
   });
 
-  test('can bind port 53 after a daemon restart if an earlier version created it', async () => {
+  test('can bind port 53 after a daemon restart that restores a missing redirect', async () => {
     await host.crash();
     await inside('b', 'nft delete table ip skep_dns');
     expect(await names()).not.toContain('172.18.0.2');
@@ -234,10 +234,4 @@ describe('changes to a running container', () => {
     // The periodic pass runs once a minute.
     expect((await passes()) - before).toBeLessThanOrEqual(1);
   });
-});
-
-test('shutdown removes the DNS redirect, so that a downgrade can use port 53', async () => {
-  expect(await inside('b', 'nft list tables')).toContain('skep_dns');
-  await host.call('close', null);
-  expect(await inside('b', 'nft list tables')).not.toContain('skep_dns');
 });

@@ -132,7 +132,7 @@ describe('a program that manages the host’s links', () => {
     expect(await inside(host, 'near', ping('10.0.1.12'))).toBe('reached');
   });
 
-  test('sees those of an earlier version converted to protocol kernel', async () => {
+  test('sees those with another protocol converted to protocol kernel', async () => {
     const [rulesBefore, routesBefore] = [await rules(), await routes()];
     await host.crash();
     await host.shell(

@@ -13,7 +13,7 @@ import type { ClusterNetworkState } from './state/state.ts';
 import { TestHosts, type TestHost } from './testing/hosts.ts';
 import { sampleEndpoint, sampleNetwork } from './testing/sample-cluster.ts';
 
-/** Tests the rules for projects and policies in real kernels. h3 stands for a node of an earlier version. */
+/** Tests the rules for projects and policies in real kernels. */
 const script = (name: string): string => fileURLToPath(new URL(`./testing/${name}.mjs`, import.meta.url));
 
 const NETWORKS = [
@@ -28,7 +28,7 @@ const TASKS = [
   { name: 'red--bare', host: 1, addresses: { bridge: undefined } },
   { name: 'bare', host: 1, addresses: { bridge: undefined } },
   { name: 'app', host: 2, addresses: { plain: '10.0.2.11' } },
-  { name: 'old', host: 3, addresses: { plain: '10.0.2.12' } },
+  { name: 'remote', host: 3, addresses: { plain: '10.0.2.12' } },
 ] as const;
 type Name = (typeof TASKS)[number]['name'];
 
@@ -68,7 +68,7 @@ async function push(
   );
   const isolation = {
     projects,
-    olderNodes: ['h3'],
+    olderNodes: [],
     nodeAddresses: {},
     proxyPorts: [PROXY_PORT],
     policies,
@@ -85,7 +85,7 @@ async function push(
     })),
     services: [DB],
     endpoints,
-    ...(host.name === 'h3' || projects.length + policies.length === 0 ? {} : { isolation }),
+    ...(projects.length + policies.length === 0 ? {} : { isolation }),
   });
   await Promise.all(hosts.all.map((host) => host.call('setClusterState', stateOf(host))));
 }
@@ -153,19 +153,12 @@ const outside = async (from: Name, port: number): Promise<boolean> =>
 describe('projects', () => {
   test('a published port admits its own project and those that it lists, on every node', async () => {
     const results = () =>
-      Promise.all((['red--web', 'app', 'bare', 'old'] as const).map((from) => tcp(from, '10.88.0.1', 8080)));
+      Promise.all(
+        (['red--web', 'app', 'bare', 'remote'] as const).map((from) => tcp(from, '10.88.0.1', 8080)),
+      );
     expect(await results()).toEqual(['red--db', 'refused', 'refused', 'refused']);
     await push({ 'red--db': { 'allow-projects': 'default' } });
     expect(await results()).toEqual(['red--db', 'red--db', 'red--db', 'red--db']);
-  });
-
-  test('an older node reaches no task on the ingress network, even if it knows the address', async () => {
-    await push({}, []);
-    expect(await tcp('old', '10.88.0.3', 8080)).toBe('red--db');
-    await push();
-    expect(await tcp('old', '10.88.0.3', 8080)).toBe('lost');
-    expect(await tcp('old', '10.88.0.1', 9100)).toBe('host');
-    expect(await inside('old', 'busybox ping -c1 -W5 10.0.2.11')).toContain('1 packets received');
   });
 
   test("a project's task needs a rule for a port of the host, and no rule opens the VXLAN port", async () => {

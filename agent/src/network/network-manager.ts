@@ -27,7 +27,6 @@ import type { ResolverConfig } from './dns/resolv-conf.ts';
 import { NetworkEncryption } from './encryption/network-encryption.ts';
 import { FastPath } from './fastpath/fast-path.ts';
 import { DenialCounter } from './host/denial-counter.ts';
-import { findEarlierContainers } from './host/earlier-containers.ts';
 import { HostNetwork } from './host/host-network.ts';
 import { findByReference, listViews, serviceViews } from './host/network-views.ts';
 import { newLocalNetwork } from './host/new-local-network.ts';
@@ -329,13 +328,12 @@ export class NetworkManager implements NetworkApi {
       return;
     }
     this.#isClosed = true;
-    this.#clusterStore.close(this.#host);
     await this.#reconciler.close();
     await this.encryption.close();
     this.#fastPath.close();
     this.#dns.close();
     await this.#ports.close();
-    await this.#containers.close();
+    this.#containers.close();
     this.#netns.close();
   }
 
@@ -417,7 +415,6 @@ export class NetworkManager implements NetworkApi {
   }
 
   async #onAdopted(): Promise<void> {
-    this.#host.setEarlierContainers(await findEarlierContainers(this.#naming, this.#host));
     this.#isAdopted = true;
     this.#observeUnderlay();
     await this.#reconciler.reconcile();

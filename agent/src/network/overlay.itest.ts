@@ -520,25 +520,6 @@ describe('restart and removal', () => {
     expect(await inside('web1', ping('10.0.1.12'))).toBe('reached');
   });
 
-  test('keeps connections when adopting tasks of a version without conntrack zones per entry host', async () => {
-    const host = hosts.host(1);
-    const countZoned = (): Promise<string> =>
-      host.shell('nft list set ip skep told_apart | grep -c 10.0.0.11 || true');
-    await serving('web2', false);
-    await host.crash();
-    await host.shell('nft flush chain ip skep prerouting_guard; nft delete set ip skep told_apart');
-    const flow = openFlow((command) => hosts.client(command), 'tcp', '10.88.0.3');
-    await flow.reaches('web1');
-    await host.start();
-    await host.crash();
-    await host.start();
-    // Time for a reset to arrive, if the restart has broken the connection.
-    await pause(1000);
-    expect(await flow.stop()).toBe('web1 time');
-    expect(await countZoned()).toBe('0');
-    await serving('web2', true);
-  });
-
   test('removeAll leaves no kernel objects', async () => {
     const host = hosts.host(3);
     await host.call('removeAll', null);

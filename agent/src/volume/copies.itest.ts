@@ -36,8 +36,8 @@ async function write(name: string): Promise<void> {
   await a.fixture.remove(id);
 }
 
-/** Changes the record of a volume as version 0.3.0 would. */
-function downgraded(node: TestNode, name: string, fields: object): Promise<void> {
+/** Changes the record of a volume while the node is stopped. */
+function changeRecord(node: TestNode, name: string, fields: object): Promise<void> {
   return node.restart(async () => {
     const db = StateDb.open(join(node.fixture.root, 'data/engine/state.db'));
     await db.put('volume', name, { ...(db.load('volume').get(name) as object), ...fields });
@@ -55,9 +55,6 @@ test('the first writer, a snapshot, a restart and a long outage each start one g
   expect(generation('db')).toBe(3);
   await a.restart(() => a.reports.splice(0));
   expect(generationOf(a.reports[0]?.volumes[0]?.lineage?.clock ?? {})).toBe(4);
-  a.volumes.disconnected();
-  a.volumes.connected(9);
-  expect(a.reported('db')).not.toHaveProperty('lineage');
   a.volumes.disconnected();
   await expect
     .poll(() => generationOf(a.fixture.engine.volumes.copies.get('db')?.lineage.clock ?? {}), POLL)
@@ -96,13 +93,13 @@ test('a mark that arrives during a start still fences the task', async () => {
   await expect(start).rejects.toMatchObject({ details: { isFenced: true } });
 });
 
-test('a volume of 0.3.0 keeps its data id, and files that 0.3.0 replaces get a new lineage', async () => {
+test('a volume without a lineage keeps its data id, and the files of another transfer get a new lineage', async () => {
   mkdirSync(a.path('old', 'rows'), { recursive: true });
   const record = { name: 'old', createdAtMs: 1, labels: {}, options: {}, isAnonymous: false };
-  await downgraded(a, 'old', { ...record, copyId: 'c1' });
+  await changeRecord(a, 'old', { ...record, copyId: 'c1' });
   expect(lineageOf('old')).toMatchObject({ dataId: 'c1', epoch: 0 });
   await b.volumes.handle({ ...(await copyTo(a, b, 'old')), mark: { epoch: 3, stale: 'incomplete' } });
-  await downgraded(b, 'old', { transferId: 't2', dataId: 'd2' });
+  await changeRecord(b, 'old', { transferId: 't2', dataId: 'd2' });
   await b.restart();
   const { clock, ...rest } = lineageOf('old', b);
   expect([generationOf(clock), rest]).toEqual([1, { dataId: 'd2', epoch: 0 }]);

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { Readable } from 'node:stream';
 
 import { SwarmError, errorMessage, type Timers } from '@skep/kernel';
-import { isDataDirectory, sessionSupports, type ObservedVolume } from '@skep/model';
+import { isDataDirectory, type ObservedVolume } from '@skep/model';
 import {
   NodeVolume,
   type AgentMessage,
@@ -59,7 +59,8 @@ export class NodeVolumes {
   readonly #inventory: VolumeInventory;
   readonly #monitor: CopyMonitor;
   readonly #sets: NodeSets;
-  #session: { readonly managerLevel: number } | undefined;
+  /** Identifies the open session. */
+  #session: symbol | undefined;
   #tracking: Promise<unknown> = Promise.resolve();
   #send: (message: AgentMessage) => void = () => undefined;
   #unsubscribe: () => void = () => undefined;
@@ -144,13 +145,13 @@ export class NodeVolumes {
     await Promise.all([this.#tracking, this.#monitor.catchingUp]);
   }
 
-  connected(managerLevel: number): void {
-    const session = { managerLevel };
+  connected(): void {
+    const session = Symbol('session');
     this.#session = session;
     this.#monitor.connected();
     const report = (): void => {
       if (this.#session === session) {
-        this.#inventory.connected(managerLevel, this.#send);
+        this.#inventory.connected(this.#send);
       }
     };
     if (this.#monitor.catchingUp === undefined) {
@@ -290,12 +291,8 @@ export class NodeVolumes {
     return snapshotVolumes(ports, request, knownHashes, signal);
   }
 
-  async #findDirectory(path: string): Promise<ObservedVolume | null> {
-    const found = await findDirectory(this.#options.engine.volumes, path, this.#options.nodeId());
-    // An older manager rejects unknown fields.
-    return found === null || sessionSupports(this.#session?.managerLevel ?? 0, 'copyLineage')
-      ? found
-      : { storage: found.storage, copyId: found.copyId, hasData: found.hasData };
+  #findDirectory(path: string): Promise<ObservedVolume | null> {
+    return findDirectory(this.#options.engine.volumes, path, this.#options.nodeId());
   }
 
   /** No container starts while the files of a directory are copied out of its volume set. */

@@ -24,7 +24,7 @@ afterEach(() => {
   rmSync(root, { recursive: true });
 });
 
-function connect(level: number) {
+function connect() {
   vi.useFakeTimers();
   const base = { createdAtMs: 1, labels: {}, options: {}, isAnonymous: false };
   const records: VolumeRecord[] = [
@@ -45,12 +45,12 @@ function connect(level: number) {
     setIds: () => [],
     transferIds: () => ['t1'],
     timers: globalTimers,
-  }).connected(level, (report) => reports.push(VolumeReport.parse(report)));
+  }).connected((report) => reports.push(VolumeReport.parse(report)));
   return { events, reports };
 }
 
-test('named volumes are reported without their options, and not to older managers', () => {
-  const { reports } = connect(9);
+test('named volumes are reported without their options', () => {
+  const { reports } = connect();
   expect(reports).toMatchObject([
     {
       volumes: [
@@ -61,12 +61,10 @@ test('named volumes are reported without their options, and not to older manager
     },
   ]);
   expect(JSON.stringify(reports)).not.toContain('secret');
-  rmSync(join(root, 'db'), { recursive: true });
-  expect(connect(8).reports).toEqual([]);
 });
 
 test('data is noticed within 2 s or when a container exits, and its removal at the unmount', () => {
-  const { events, reports } = connect(9);
+  const { events, reports } = connect();
   const file = join(root, 'db/file');
   vi.advanceTimersByTime(2_000);
   writeFileSync(file, '');

@@ -1,5 +1,5 @@
 import { defined, poll, type Timers } from '@skep/kernel';
-import { volumeOptionsDigest, volumeStorageOf, sessionSupports } from '@skep/model';
+import { volumeOptionsDigest, volumeStorageOf } from '@skep/model';
 import { DIVERGED_FROM_LABEL } from '@skep/model/replication';
 import { NodeVolume, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
 
@@ -29,7 +29,6 @@ export interface InventoryPorts {
 interface Withheld {
   readonly names: readonly string[];
   readonly before: readonly NodeVolume[];
-  readonly format: string;
 }
 
 /** Reports the named volumes and data directories of this node to the leader. */
@@ -39,8 +38,6 @@ export class VolumeInventory {
   readonly #hasData = new Map<string, boolean>();
   #send: ((report: VolumeReport) => void) | undefined;
   #lastSent = '';
-  #hasLineage = false;
-  #hasSets = false;
   readonly #withheld = new Set<Withheld>();
   #cleanups: (() => void)[] = [];
   #cancelReport: (() => void) | undefined;
@@ -49,15 +46,9 @@ export class VolumeInventory {
     this.#ports = ports;
   }
 
-  connected(managerLevel: number, send: (report: VolumeReport) => void): void {
+  connected(send: (report: VolumeReport) => void): void {
     this.disconnected();
-    // An older manager closes the session on an unknown message.
-    if (!sessionSupports(managerLevel, 'volumeInventory')) {
-      return;
-    }
     this.#send = send;
-    this.#hasLineage = sessionSupports(managerLevel, 'copyLineage');
-    this.#hasSets = sessionSupports(managerLevel, 'volumeSets');
     this.#cleanups = [
       this.#ports.sets.onChange(() => this.#reportSoon('')),
       this.#ports.copies.onChange((name) => this.#reportSoon(name)),
@@ -85,7 +76,7 @@ export class VolumeInventory {
   /** Runs `work`. Until it ends, reports show the volumes as they were before. */
   async withholding<T>(names: readonly string[], work: () => Promise<T>): Promise<T> {
     const before = this.#visible().filter(({ name }) => names.includes(name));
-    const withheld = { names, before, format: this.#format() };
+    const withheld = { names, before };
     this.#withheld.add(withheld);
     try {
       return await work();
@@ -104,7 +95,7 @@ export class VolumeInventory {
     if (this.#send === undefined) {
       return;
     }
-    const setIds = this.#hasSets ? this.#ports.setIds().slice(0, VOLUME_REPORT_MAX) : [];
+    const setIds = this.#ports.setIds().slice(0, VOLUME_REPORT_MAX);
     const report: VolumeReport = {
       t: 'volumes',
       volumes: this.#visible()
@@ -122,24 +113,17 @@ export class VolumeInventory {
 
   #visible(): NodeVolume[] {
     let visible = this.#list();
-    for (const { names, before, format } of this.#withheld) {
-      if (format === this.#format()) {
-        visible = [...visible.filter(({ name }) => !names.includes(name)), ...before];
-      }
+    for (const { names, before } of this.#withheld) {
+      visible = [...visible.filter(({ name }) => !names.includes(name)), ...before];
     }
     return visible;
-  }
-
-  /** Changes with the level of the leader, which rejects unknown fields and needs the known ones. */
-  #format(): string {
-    return String([this.#hasLineage, this.#hasSets]);
   }
 
   #setFields(name: string, labels: VolumeRecord['labels'] = {}): Pick<NodeVolume, 'setId' | 'divergedFrom'> {
     const setId = this.#ports.sets.setIdOf(name);
     const divergedFrom =
       setId === undefined ? labels[DIVERGED_FROM_LABEL]?.slice(0, PATH_CHARS_MAX) : undefined;
-    return this.#hasSets ? defined({ setId, divergedFrom }) : {};
+    return defined({ setId, divergedFrom });
   }
 
   #list(): NodeVolume[] {
@@ -148,9 +132,6 @@ export class VolumeInventory {
       .records()
       .filter(({ isAnonymous }) => !isAnonymous)
       .map((record) => this.#describe(record));
-    if (!this.#hasLineage) {
-      return named;
-    }
     // A new copy is reported as soon as its lineage is stored.
     return [
       ...named.flatMap((volume) => {

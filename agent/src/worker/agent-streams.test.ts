@@ -1,7 +1,6 @@
 import { PassThrough, Readable } from 'node:stream';
 
 import { processTimers } from '@skep/io/timers';
-import { levelOf } from '@skep/model';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
@@ -157,7 +156,7 @@ const EXEC = { kind: 'exec', taskId: 't1', command: ['sh'], tty: true } as const
 function aHostWithAProgram() {
   const stdin = new PassThrough();
   const stdout = new PassThrough();
-  const state = { typed: '', hungUp: 0 };
+  const state = { typed: '', hungUp: 0, isConnected: true };
   const sent: AgentMessage[] = [];
   stdin.on('data', (data: Buffer) => {
     state.typed += data.toString();
@@ -192,7 +191,7 @@ function aHostWithAProgram() {
     log: pino({ level: 'silent' }),
     containerOf: () => 'c1',
     send: (message) => sent.push(message),
-    isConnected: () => true,
+    isConnected: () => state.isConnected,
     timers: processTimers,
     store: NO_STORE,
   });
@@ -229,9 +228,9 @@ test('hangs up a terminal when its client disconnects, also during startup', asy
   await expect.poll(() => plain.state.hungUp).toBe(1);
 });
 
-test('defers the end of an exec session until the manager supports the message', async () => {
+test('defers the end of an exec session until the node has a session', async () => {
   const { streams, state, begin, reports } = aHostWithAProgram();
-  streams.connected(0);
+  state.isConnected = false;
   const shell = { owner: 'u1', ownerName: 'user:ada' };
   streams.open(1, { ...EXEC, command: [...EXEC.command], shell });
   begin();
@@ -239,9 +238,10 @@ test('defers the end of an exec session until the manager supports the message',
   await expect.poll(() => state.hungUp).toBe(1);
   await new Promise(setImmediate);
   expect(reports()).toEqual([]);
+  state.isConnected = true;
   await expect
     .poll(() => {
-      streams.connected(levelOf('resumableExec'));
+      streams.connected();
       return reports();
     })
     .toMatchObject([{ taskId: 't1', why: 'closed' }]);

@@ -1,6 +1,5 @@
 import { Readable } from 'node:stream';
 
-import { sessionSupports } from '@skep/model';
 import type { Logger } from 'pino';
 
 import { SwarmError, toErrorRecord, type Timers } from '@skep/kernel';
@@ -70,7 +69,6 @@ export class AgentStreams {
       ? this.#scanTaskLogs(log.taskId, query)
       : this.#ports.engine.containers.logSearch.scan(log, query),
   );
-  #managerLevel = 0;
 
   constructor(ports: AgentStreamPorts) {
     this.#ports = ports;
@@ -82,8 +80,7 @@ export class AgentStreams {
       timers: ports.timers,
       store: ports.store,
       report: (ended) => {
-        // An older manager would close the session on this message.
-        const canSend = ports.isConnected() && sessionSupports(this.#managerLevel, 'resumableExec');
+        const canSend = ports.isConnected();
         if (canSend) {
           ports.send(ended);
         }
@@ -135,9 +132,8 @@ export class AgentStreams {
     this.#open.delete(streamId);
   }
 
-  /** Called when a session opens, with the manager's session level. */
-  connected(managerLevel: number): void {
-    this.#managerLevel = managerLevel;
+  /** Called when a session opens. */
+  connected(): void {
     this.#execSessions.connected();
   }
 

@@ -1,6 +1,6 @@
 import { resolvesWithin } from '@skep/io/timers';
 import { isDeepEqual } from '@skep/kernel';
-import { CONSOLE_ROUTE_ID, isTerminalState, sessionSupports } from '@skep/model';
+import { CONSOLE_ROUTE_ID, isTerminalState } from '@skep/model';
 import { ISOLATION_ID, PROXY_ASSIGNMENT_ID, type Assignments, type ProxyReport } from '@skep/wire';
 import { isLocalAddress } from '../network/kernel/local-address.ts';
 
@@ -31,13 +31,9 @@ export class ProxyFollower {
   }
 
   /** Sends the proxy's reports to the leader, until {@link disconnected}. */
-  connected(leaderLevel: number, send: (report: ProxyReport) => void): void {
+  connected(send: (report: ProxyReport) => void): void {
     this.disconnected();
-    this.#unsubscribe = this.#options.proxy?.onReport((report) => {
-      if (sessionSupports(leaderLevel, report.t === 'wake' ? 'heldRequests' : 'trials')) {
-        send(report);
-      }
-    });
+    this.#unsubscribe = this.#options.proxy?.onReport(send);
   }
 
   disconnected(): void {

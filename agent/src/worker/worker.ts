@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 
 import { limitConcurrency } from '@skep/io/concurrency';
 import { defined } from '@skep/kernel';
-import { isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
+import { PREVIOUS_RELEASE, isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
 import {
   LOG_SETTINGS_ID,
   SESSION_PROTOCOL_VERSION,
@@ -334,18 +334,18 @@ export class Worker {
       opened: (welcome) => {
         this.#options.welcomed(welcome);
         this.#options.conditions?.set('cloned', undefined);
-        this.#options.conditions?.connected(welcome.level ?? 0, this.#send);
+        this.#options.conditions?.set('leaderTooOld', undefined);
+        this.#options.conditions?.connected(this.#send);
         this.#descriptions.connected();
         // Before the task statuses: the leader must know where data is before it replaces a task.
-        this.#options.volumes?.connected(welcome.level ?? 0);
-        this.#options.dataPath?.connected(welcome.level ?? 0, this.#send);
-        this.#options.retainedLogs?.connected(welcome.level ?? 0, this.#send);
-        this.#reporter.connected(welcome.level);
-        this.#leases.connected(welcome.level ?? 0);
-        this.#usage.connected(welcome.level ?? 0);
-        this.#proxy.connected(welcome.level ?? 0, this.#send);
-        this.#streams.connected(welcome.level ?? 0);
-        this.#options.images?.connected(welcome.level ?? 0);
+        this.#options.volumes?.connected();
+        this.#options.dataPath?.connected(this.#send);
+        this.#options.retainedLogs?.connected(this.#send);
+        this.#reporter.connected();
+        this.#leases.connected();
+        this.#proxy.connected(this.#send);
+        this.#streams.connected();
+        this.#options.images?.connected();
       },
       received: (message) => {
         this.#receive(message);
@@ -362,6 +362,8 @@ export class Worker {
         this.#reporter.disconnected();
         this.#streams.closeAll();
       },
+      leaderTooOld: (addr) =>
+        this.#options.conditions?.set('leaderTooOld', { addr, version: PREVIOUS_RELEASE }),
       heartbeatLate: () => this.#options.dataPath?.pings.listen(),
       removed: () => {
         if (this.#onLeft !== undefined) {

@@ -162,6 +162,8 @@ export const en = {
       'The disk of {node} ({path}) uses {inodePercent}% of its inodes. The node accepts no new tasks.',
     'node.cloned':
       'Two hosts use the identity of node {node}: {addr} is accepted, and {cloneAddr} is rejected as a clone.',
+    'node.leaderTooOld':
+      'The leader {addr} runs a version before {version}, which node {node} does not support. Its containers keep running, but it accepts no changes.',
     'manager.lost': 'Manager {node} is unreachable. Remaining fault tolerance: {tolerance}.',
     'manager.lostLast': 'Manager {node} is unreachable. The cluster cannot tolerate another manager failure.',
     'cluster.quorum':
@@ -314,6 +316,7 @@ export const en = {
       'Remove the images, containers and volumes on {node} that you no longer need, or enlarge the disk.',
     'node.cloned':
       'Run this command on the cloned host to leave the cluster, then join it as a new node. If the original is lost, use swarm node accept instead.',
+    'node.leaderTooOld': 'Stop Skep on all managers, upgrade them, and start them again.',
     'manager.lost': 'Bring the host back online, or replace it with another manager.',
     'cluster.quorum':
       'Restart the unreachable managers, or repair the network. If they are still running, they may have a quorum: do not force a new cluster.',

@@ -163,6 +163,8 @@ export const fr: Texts = {
       'Le disque de {node} ({path}) utilise {inodePercent} % de ses inodes. Le nœud n’accepte plus de nouvelles tâches.',
     'node.cloned':
       'Deux hôtes utilisent l’identité du nœud {node} : {addr} est accepté, et {cloneAddr} est refusé comme clone.',
+    'node.leaderTooOld':
+      'Le leader {addr} exécute une version antérieure à {version}, que le nœud {node} ne prend pas en charge. Ses conteneurs continuent de fonctionner, mais il n’accepte aucune modification.',
     'manager.lost': 'Le manager {node} est injoignable. Tolérance aux pannes restante : {tolerance}.',
     'manager.lostLast':
       'Le manager {node} est injoignable. Le cluster ne tolère plus aucune panne de manager.',
@@ -326,6 +328,7 @@ export const fr: Texts = {
       'Supprimez les images, conteneurs et volumes de {node} dont vous n’avez plus besoin, ou agrandissez le disque.',
     'node.cloned':
       'Lancez cette commande sur l’hôte cloné pour quitter le cluster, puis ajoutez-le comme nouveau nœud. Si l’original est perdu, utilisez plutôt swarm node accept.',
+    'node.leaderTooOld': 'Arrêtez Skep sur tous les managers, mettez-les à niveau, puis redémarrez-les.',
     'manager.lost': 'Remettez l’hôte en ligne, ou remplacez-le par un autre manager.',
     'cluster.quorum':
       'Redémarrez les managers injoignables, ou réparez le réseau. S’ils fonctionnent encore, ils ont peut-être le quorum : ne forcez pas un nouveau cluster.',

@@ -27,7 +27,7 @@ export function hostConfigToDocker(details: ContainerDetails): DockerHostConfigJ
   };
 }
 
-/** Returns the effective namespace modes. Older containers have no stored cgroup mode, and are private. */
+/** Returns the effective namespace modes. */
 function namespacesToDocker({ pid = '', ipc = 'private', cgroup = 'private' }: NamespaceConfig = {}): {
   readonly PidMode: string;
   readonly IpcMode: string;
@@ -55,7 +55,7 @@ function withRequiredFields(requested: RequestedHostConfig): Readonly<Record<str
   const { PortBindings: ports, Devices: devices } = requested;
   return {
     ...requested,
-    // Containers created by 0.1.0 have the client's 0 stored.
+    // As in Docker, 0 selects the default.
     ShmSize: requested.ShmSize || HOST_CONFIG_DEFAULTS.ShmSize,
     ...compact({
       PortBindings:

@@ -198,7 +198,7 @@ async function predefinedInSwarm(
   name: string,
 ): Promise<DockerNetwork[]> {
   const matches = BUILT_IN.includes(name) ? networks.filter(({ Name }) => Name === name) : [];
-  // Earlier versions allowed a cluster network with such a name.
+  // A stored cluster network with such a name takes precedence.
   if (matches.length === 0 || matches.some(({ Scope }) => Scope === 'swarm')) {
     return [];
   }

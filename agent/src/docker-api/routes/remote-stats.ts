@@ -134,8 +134,5 @@ const NO_TRAFFIC = {
 
 /** Error for a non-streaming request that arrives before the first sample. */
 export function noUsageDataError(ref: string): SwarmError {
-  return new SwarmError(
-    'unavailable',
-    `no usage data for ${ref} yet: try again in a few seconds, or upgrade its node if it runs an older version of Skep`,
-  );
+  return new SwarmError('unavailable', `no usage data for ${ref} yet: try again in a few seconds`);
 }

@@ -124,7 +124,7 @@ async function withNetworkIds(
   return { ...spec, task: { ...spec.task, networks: resolved } };
 
   async function networkId(target: string): Promise<string> {
-    // Earlier versions allowed a cluster network with such a name.
+    // A stored cluster network may have such a name, so the managers resolve it.
     if (isNetworkMode(target)) {
       return target;
     }
@@ -157,45 +157,12 @@ function registryLoginOf(exchange: Exchange): { readonly registryLogin?: Registr
   return credentials === undefined ? {} : { registryLogin: credentials };
 }
 
-/** Version 0.1.0 accepted such requests and ignored the credentials, so they must also succeed during an upgrade. */
-const CREDENTIALS_WARNING =
-  'The registry credentials were not sent to the nodes, because some managers run an older version of Skep. ' +
-  'Until all managers are upgraded, pull private images on each node first.';
-
-/** 0.1.0 does not support credentials. A 0.1.0 leader rejects the field, and a newer one names the old managers. */
-function requiresNewerManagers(error: unknown): boolean {
-  return (
-    isSwarmError(error) &&
-    (error.fields.some(({ path }) => path === 'registryLogin') ||
-      (error.code === 'failed_precondition' && Array.isArray(error.details['nodes'])))
-  );
-}
-
-/** Applies a change with the request's credentials. Retries without them, and warns, if the managers are too old. */
-async function withCredentials<T extends { readonly warnings?: string[] | undefined }>(
-  exchange: Exchange,
-  change: (auth: { readonly registryLogin?: RegistryCredentials }) => Promise<T>,
-): Promise<T> {
-  const auth = registryLoginOf(exchange);
-  try {
-    return await change(auth);
-  } catch (error) {
-    if (auth.registryLogin === undefined || !requiresNewerManagers(error)) {
-      throw error;
-    }
-  }
-  const changed = await change({});
-  return { ...changed, warnings: [CREDENTIALS_WARNING, ...(changed.warnings ?? [])] };
-}
-
 async function create(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const body = parseBody(DockerServiceSpec, await exchange.requiredJson());
   const spec = serviceSpecFromDocker(body.Name ? body : { ...body, Name: randomName(Math.random) });
   const created = await onManager(context, { kind: 'service', ref: spec.name }, async (swarm) => {
     const resolvedSpec = await withNetworkIds(context, swarm, spec);
-    return withCredentials(exchange, (auth) =>
-      swarm.call('createService', { body: { ...resolvedSpec, ...auth } }),
-    );
+    return swarm.call('createService', { body: { ...resolvedSpec, ...registryLoginOf(exchange) } });
   });
   const warnings = [
     ...(created.warnings ?? []),
@@ -222,12 +189,10 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
   const ref = exchange.param('id');
   const response = await onManager(context, { kind: 'service', ref }, async (swarm) => {
     const service = { params: { service: ref }, query: { version } };
-    const stored = await swarm.call('getService', { params: { service: ref } });
     if (rollback === 'previous') {
-      // An older leader rejects the field, but records no good revisions either.
-      const hasChoice = (stored.lastGood ?? stored.priorGood) !== undefined;
-      return swarm.call('rollbackService', { ...service, body: hasChoice ? { previous: true } : {} });
+      return swarm.call('rollbackService', { ...service, body: { previous: true } });
     }
+    const stored = await swarm.call('getService', { params: { service: ref } });
     const sent = await withNetworkIds(context, swarm, serviceSpecFromDocker(body));
     const spec = carryOverNativeFields(withoutDefaultOrder(sent, stored), stored.spec);
     const query = {
@@ -235,9 +200,7 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
       ...(isManualScale(body.Labels, sent) ? { scale: true } : {}),
       ...(isDeclarativeUpdate(body.Labels, stored.spec) ? { declarative: true } : {}),
     };
-    return withCredentials(exchange, (auth) =>
-      swarm.call('putService', { ...service, query, body: { ...spec, ...auth } }),
-    );
+    return swarm.call('putService', { ...service, query, body: { ...spec, ...registryLoginOf(exchange) } });
   });
   const { warnings = [] } = response;
   exchange.sendJson(200, { Warnings: warnings.length === 0 ? null : warnings });

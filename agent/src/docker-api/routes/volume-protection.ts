@@ -9,7 +9,7 @@ type Bindings = Omit<BoundVolumesResponse, 't'>;
 /** Returns undefined if the node is in a cluster whose leader does not respond. */
 async function readBindings({ node, managerClient, log }: DockerApiContext): Promise<Bindings | undefined> {
   if ((await node.info()).state === 'inactive') {
-    return { names: [] };
+    return { names: [], bound: [] };
   }
   try {
     return await managerClient?.()?.call('boundVolumes', {});
@@ -52,15 +52,9 @@ function describeBinding(volume: VolumeDetails, bindings: Bindings | undefined):
       ? 'volume may hold the data of a service, and no leader is available to check that; try again later'
       : undefined;
   }
-  const remedy = 'remove the service first';
-  if (bindings.bound === undefined) {
-    return bindings.names.includes(volume.name) && mayBeBound(volume)
-      ? `volume is in use by a service or its rollback; ${remedy}`
-      : undefined;
-  }
-  const services = bindings.bound.find(({ name }) => name === volume.name)?.services;
+  const services = bindings.bound?.find(({ name }) => name === volume.name)?.services;
   if (services?.length === 0) {
     return 'volume is the only copy of the data of a former service; keep it';
   }
-  return services && `volume is in use by service ${services.join(', ')}; ${remedy}`;
+  return services && `volume is in use by service ${services.join(', ')}; remove the service first`;
 }

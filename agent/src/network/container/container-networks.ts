@@ -14,7 +14,7 @@ import type { ResolverConfig } from '../dns/resolv-conf.ts';
 import type { HostNetwork } from '../host/host-network.ts';
 import type { VethLink } from '../kernel/kernel-object.ts';
 import { openSocket } from '../kernel/libc.ts';
-import { closeDns, openDns, runIpBatch, setNamespaceSysctls } from '../kernel/namespace-setup.ts';
+import { openDns, runIpBatch, setNamespaceSysctls } from '../kernel/namespace-setup.ts';
 import type { NamespaceDns } from '../kernel/namespace-setup.ts';
 import type { NetnsDirectory } from '../kernel/netns.ts';
 import type { HostPorts } from '../ports/host-ports.ts';
@@ -342,11 +342,8 @@ export class ContainerNetworks implements NetworkProvider {
     return this.#options.host.containers.get(containerId)?.attachments ?? [];
   }
 
-  async close(): Promise<void> {
+  close(): void {
     this.#interfaces.close();
-    const { netns } = this.#options;
-    const served = [...this.#records].filter(([id, { isEmbeddedDns }]) => isEmbeddedDns && netns.isAlive(id));
-    await Promise.allSettled(served.map(async ([id]) => netns.enter(id, closeDns)));
   }
 
   /** Whether containers are, or are about to be, attached to a network. */

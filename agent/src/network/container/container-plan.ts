@@ -330,7 +330,7 @@ export function requestedPublications(request: NetworkRequest): PortPublication[
 /** The address on which a network publishes ports that name none. Empty for all addresses. */
 export function defaultHostAddress(network: LocalNetwork | undefined): string {
   const address = network?.options[BRIDGE_OPTION.hostBinding] ?? '';
-  // Earlier versions stored the option without validation.
+  // A stored option may be invalid.
   return address === '0.0.0.0' || parseIp(address) === undefined ? '' : address;
 }
 

@@ -163,7 +163,7 @@ function addRemoteContainers(
 /**
  * Host names of tasks resolve before the tasks are healthy, because peers may need each other to get there. Of the tasks that
  * share a name, only the best rank is listed: serving, then starting, then on a node that is not ready. Last come local
- * containers whose name the managers do not send: the task is stopping, or the managers are older.
+ * containers whose name the managers do not send, because the task is stopping.
  */
 function addHostnames(
   { self, peers, endpoints }: ClusterNetworkState,

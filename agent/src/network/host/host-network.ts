@@ -45,7 +45,6 @@ export class HostNetwork {
   readonly directory = new ServiceDirectory();
   readonly #localNetworks = new Map<string, LocalNetwork>();
   readonly #containers = new Map<string, LocalContainer>();
-  #earlierContainers: ReadonlySet<string> = new Set();
   #egress: EgressByService = {};
   #observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasFastPath: false, hasNumberedMaps: false };
   readonly #options: HostNetworkOptions;
@@ -126,12 +125,6 @@ export class HostNetwork {
 
   restoreNodeIndexes(indexes: Readonly<Record<string, number>>): void {
     this.#nodeIndexes = new Map(Object.entries(indexes));
-    this.#input = undefined;
-  }
-
-  /** See `HostFacts.earlierContainers`. */
-  setEarlierContainers(containerIds: ReadonlySet<string>): void {
-    this.#earlierContainers = containerIds;
     this.#input = undefined;
   }
 
@@ -273,7 +266,6 @@ export class HostNetwork {
         ipv6: this.observed.ipv6,
         resolvers: [...(this.#options.nameservers ?? []), ...(this.observed.resolvers ?? [])],
         nodeIndexes: this.#nodeIndexes,
-        earlierContainers: this.#earlierContainers,
         heldPorts: new Set<string>(),
       }),
       localNetworks: [...this.localNetworks.values()],

@@ -126,19 +126,6 @@ function requestsFor(to: ListenAddress, mode: RedirectMode): readonly NetlinkReq
 }
 
 /**
- * Removes the redirect of {@link openDns} in the calling thread's namespace. After a downgrade, an earlier version
- * listens on port 53 itself.
- */
-export async function closeDns(): Promise<void> {
-  const kernel = new NetlinkSocket('filters');
-  try {
-    await kernel.request(redirectPorts(DNS_TABLE, []));
-  } finally {
-    kernel.close();
-  }
-}
-
-/**
  * Prefers the same port each time, so that client flows survive a daemon restart. The port is above the ephemeral range
  * and no known program uses it. If it is taken, the next one is tried.
  */

@@ -63,10 +63,7 @@ interface PortRedirect {
  */
 export type RedirectMode = 'rewriting' | 'translating';
 
-/**
- * Returns one transaction that replaces the table with these redirects for locally generated packets, or deletes it if
- * there are none.
- */
+/** Returns one transaction that replaces the table with these redirects for locally generated packets. */
 export function redirectPorts(
   table: string,
   redirects: readonly PortRedirect[],
@@ -111,7 +108,8 @@ export function redirectPorts(
       // Replace any existing table. Creating it first keeps the deletion from failing.
       message(MESSAGE.newTable, [name]),
       message(MESSAGE.removeTable, [name]),
-      ...(redirects.length === 0 ? [] : [message(MESSAGE.newTable, [name]), ...content()]),
+      message(MESSAGE.newTable, [name]),
+      ...content(),
     ],
     what,
   );

@@ -1,5 +1,4 @@
 import { parseIp } from '@skep/kernel';
-import { DEFAULT_PROJECT } from '@skep/model';
 import { allowsProject } from '@skep/model/network-policy';
 
 import { projectFinder, projectOfContainer, projectTags, type IsolationState } from '../state/isolation.ts';
@@ -29,7 +28,6 @@ const keyOf = (protocol: string, port: number): string => `${protocol} . ${Strin
 export class NodePortRules {
   /** All known addresses, by node ID. */
   readonly addresses: ReadonlyMap<string, readonly string[]>;
-  readonly olderAddresses: readonly string[];
   /** The proxy's ports, except those that the routing mesh has taken. */
   readonly proxyPorts: readonly number[];
   readonly tags: ReadonlyMap<string, number>;
@@ -41,7 +39,7 @@ export class NodePortRules {
     isolation: IsolationState,
     { containers, directory }: PlanInput,
   ) {
-    const { projects, nodeAddresses, olderNodes, proxyPorts, policies, hostPorts } = isolation;
+    const { projects, nodeAddresses, proxyPorts, policies, hostPorts } = isolation;
     const others = peers.filter(({ nodeId }) => nodeId !== self.nodeId);
     const known = [...others, { nodeId: self.nodeId, addr: self.dataPathAddr, otherAddrs: [] }];
     this.addresses = new Map(
@@ -50,12 +48,6 @@ export class NodePortRules {
         [addr, ...otherAddrs, ...(nodeAddresses[nodeId] ?? [])].filter((each) => parseIp(each) !== undefined),
       ]),
     );
-    // A host that was installed again, or that is behind the same NAT, shares an address with another node.
-    const older = new Set(olderNodes.filter((id) => id !== self.nodeId));
-    const own = this.addresses.get(self.nodeId) ?? [];
-    this.olderAddresses = [...older]
-      .flatMap((id) => this.addresses.get(id) ?? [])
-      .filter((address) => !own.includes(address));
     this.tags = projectTags(projects);
     this.#selfId = self.nodeId;
     const projectOf = projectFinder(projects);
@@ -130,7 +122,7 @@ export class NodePortRules {
    * has no meaning without the flag URG, and which masquerading preserves.
    */
   #proxyRules(direction: Direction, project: string): string[] {
-    const { name, server, port } = direction;
+    const { name, port } = direction;
     if (this.proxyPorts.length === 0) {
       return [];
     }
@@ -138,9 +130,7 @@ export class NodePortRules {
     if (this.tags.size === 1 || name === 'reply') {
       return [`${match} accept`];
     }
-    const older = project === DEFAULT_PROJECT ? [] : this.olderAddresses;
     return [
-      ...addressRules(server, older, `${match} ${deny(direction, 'node-ports')}`),
       // IPv6 has no range for tagged clients. The client falls back to IPv4.
       `meta nfproto ipv6 ${match} reject with tcp reset`,
       // NAT skips an invalid packet, so the proxy would not learn its tag.

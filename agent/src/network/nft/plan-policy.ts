@@ -26,7 +26,6 @@ import {
   deny,
   familyOf,
   portMatch,
-  ruleFor,
   type Direction,
 } from './policy-terms.ts';
 import type { NftChain, NftModel } from './render-nft.ts';
@@ -119,7 +118,6 @@ class PolicyPlanner {
         ...['saddr', 'daddr'].flatMap((end) => addressRules(end, addresses, 'drop')),
       ],
     });
-    this.#chains.set('other_hosts', { rules: this.#olderNodeRules() });
     if (this.#isolation.projects.length > 0 && this.#nodes.proxyPorts.length > 0) {
       const hook = 'type nat hook input priority 100; policy accept;';
       this.#chains.set('input_nat', { hook, rules: this.#tagRules() });
@@ -248,34 +246,6 @@ class PolicyPlanner {
     const resolvers = (host.resolvers ?? []).filter((address) => parseIp(address)?.family === 4);
     const match = `meta l4proto { tcp, udp } th ${direction.port} ${String(DNS_PORT)} ${onBridge(naming, direction)}`;
     return addressRules(direction.server, resolvers, `${match} accept`);
-  }
-
-  /**
-   * The containers of a node that enforces nothing arrive with its address, and belong to the default project. They can
-   * also send VXLAN packets, so those must not lead to the networks and tasks that this node hides from it.
-   */
-  #olderNodeRules(): string[] {
-    if (this.#nodes.olderAddresses.length === 0) {
-      return [];
-    }
-    const older = new Set(this.#isolation.olderNodes);
-    const closed = this.#overlays
-      .filter(
-        (overlay) =>
-          !overlay.network.isIngress && !this.#endpointsOf(overlay).some(({ nodeId }) => older.has(nodeId)),
-      )
-      .map(({ network }) => network.vni);
-    const hidden = this.#overlays
-      .flatMap((overlay) => (overlay.network.isIngress ? this.#endpointsOf(overlay) : []))
-      .filter(({ serviceId, taskName }) => serviceId !== '' && this.#projectOf(taskName) !== DEFAULT_PROJECT)
-      .map(({ address }) => String(parseIp(address)?.value ?? 0));
-    const chain = this.#chain('older_nodes', () => [
-      // The VNI, and the destination address of the inner packet.
-      ...ruleFor(`udp dport ${this.#vxlanPort} @th,96,24`, closed, 'drop'),
-      ...ruleFor(`udp dport ${this.#vxlanPort} @th,368,32`, hidden, 'drop'),
-      `goto ${this.#portsChain(REQUEST, OTHER_CLIENTS)}`,
-    ]);
-    return addressRules('saddr', this.#nodes.olderAddresses, `fib daddr type local goto ${chain}`);
   }
 
   /** Turns the tag of a connection to the proxy into its source address. */

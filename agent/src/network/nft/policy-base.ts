@@ -80,7 +80,7 @@ export function policyChains(naming: Naming, otherClients: string): [name: strin
     'oifname vmap @request_servers',
   ];
   return [
-    ['prerouting', { hook: hook('prerouting priority -110'), rules: [...prerouting, 'goto other_hosts'] }],
+    ['prerouting', { hook: hook('prerouting priority -110'), rules: prerouting }],
     ['postrouting', { hook: hook('postrouting priority 110'), rules: postrouting }],
     ['forward', { hook: hook('forward priority -5'), rules: forward }],
     ['replies', { rules: fromContainers(REPLY) }],

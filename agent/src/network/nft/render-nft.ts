@@ -41,7 +41,7 @@ export interface NftDelta {
 }
 
 /** Returns a table's family and name in nft syntax: `ip skep`, `ip6 skep`. */
-export function nftTableOf(family: IpFamily, name: string): string {
+function nftTableOf(family: IpFamily, name: string): string {
   return `${family === 4 ? 'ip' : 'ip6'} ${name}`;
 }
 

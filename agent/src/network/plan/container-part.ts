@@ -99,7 +99,7 @@ function planOverlayInterface(
     part.objects(enableIpv6(device));
   } else if (hasFastPath(host, overlay)) {
     part.objects({ kind: 'shortcut', device, leadsTo: 'container' });
-  } else if (overlay.network.isIngress && !host.earlierContainers.has(attachment.containerId)) {
+  } else if (overlay.network.isIngress) {
     part.element(4, 'told_apart', address);
   }
 }

@@ -69,22 +69,8 @@ export function staleParts(
 
 /** Returns the facts on which any part may depend. They rarely change. */
 function basisOf({ input: { naming, host, cluster }, ingress }: PlanContext): unknown {
-  const {
-    nodeIndexes: _indexes,
-    heldPorts: _held,
-    heldIpv6Ports: _held6,
-    earlierContainers,
-    ...facts
-  } = host;
-  return [
-    naming,
-    facts,
-    [...earlierContainers],
-    cluster?.self,
-    cluster?.portSettings,
-    ingress?.network,
-    hasEncryptedLinks(cluster),
-  ];
+  const { nodeIndexes: _indexes, heldPorts: _held, heldIpv6Ports: _held6, ...facts } = host;
+  return [naming, facts, cluster?.self, cluster?.portSettings, ingress?.network, hasEncryptedLinks(cluster)];
 }
 
 function changedNodes({ peers: before }: PlanContext, { peers: now }: PlanContext): ReadonlySet<string> {

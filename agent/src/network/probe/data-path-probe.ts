@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { defined, errorMessage, poll, type Timers } from '@skep/kernel';
-import { isEncryptedNetwork, sessionSupports } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model';
 import { type AgentMessage, type DataPathResult } from '@skep/wire';
 import type { Logger } from 'pino';
 
@@ -88,9 +88,8 @@ export class DataPathProbe {
     this.#ports.tunnelLink?.close();
   }
 
-  /** A session with a manager of this session level has opened. */
-  connected(level: number, send: (report: AgentMessage) => void): void {
-    this.#send = sessionSupports(level, 'dataPathProbes') ? send : undefined;
+  connected(send: (report: AgentMessage) => void): void {
+    this.#send = send;
     this.#reported = undefined;
     this.pings.setSession(true);
   }

@@ -65,14 +65,6 @@ test('a change survives a crash, and does not rewrite the snapshot', () => {
   expect(open().read()).toMatchObject({ nodeIndexes: { n2: 1 }, update: { topology: { peers: [] } } });
 });
 
-test('a clean stop leaves the complete state in the snapshot', () => {
-  const { store, current, apply, savedTasks, journal } = openStore();
-  apply({ endpoints: new Map([[ADDED.id, ADDED]]) });
-  store.close(current);
-  rmSync(journal);
-  expect(savedTasks()).toEqual(['t1', 't2', 't3', 't4']);
-});
-
 test('ignores a partial last line, and the journal of another snapshot', () => {
   const { apply, savedTasks, snapshot, journal } = openStore();
   apply({ endpoints: new Map([[ADDED.id, ADDED]]) });

@@ -67,7 +67,7 @@ export class ClusterStore {
   readonly #logger: Logger;
   /** Undefined until this process has written a snapshot, and after an error. */
   #journal: { bytes: number; readonly bytesMax: number; topology: ClusterTopology | undefined } | undefined;
-  #isDirty = false;
+  #hasFailed = false;
 
   constructor(directory: string, logger: Logger) {
     this.#snapshot = new StateFile(directory, 'cluster.json', Snapshot);
@@ -92,8 +92,6 @@ export class ClusterStore {
   /** Without an update, it saves the complete state. */
   save(current: Current, update?: ClusterUpdate): void {
     const journal = this.#journal;
-    const hadFailed = this.#isDirty && journal === undefined;
-    this.#isDirty = true;
     try {
       if (
         update === undefined ||
@@ -119,14 +117,8 @@ export class ClusterStore {
       journal.topology = update.topology;
     } catch (err) {
       this.#journal = undefined;
-      this.#logger[hadFailed ? 'debug' : 'error']({ err }, 'failed to write the cluster network state');
-    }
-  }
-
-  /** Leaves a current snapshot, because earlier versions do not read the journal. */
-  close(current: Current): void {
-    if (this.#isDirty) {
-      this.save(current);
+      this.#logger[this.#hasFailed ? 'debug' : 'error']({ err }, 'failed to write the cluster network state');
+      this.#hasFailed = true;
     }
   }
 
@@ -148,7 +140,7 @@ export class ClusterStore {
       bytesMax: Math.max(JOURNAL_BYTES_MIN, text.length),
       topology: cluster,
     };
-    this.#isDirty = false;
+    this.#hasFailed = false;
   }
 
   /** A crash can leave the journal of an earlier snapshot, or a partial last line. */
@@ -191,13 +183,8 @@ function savedTopology(cluster: ClusterTopology): z.infer<typeof SavedTopology> 
   return {
     self: { nodeId, dataPathAddr, dataPathPort },
     networks: [...cluster.networks],
-    // 0.3.0 discards a file with `otherAddrs`, so they are stored only if the VXLAN filter depends on them.
-    peers:
-      cluster.portSettings?.strictNodeAddresses === true
-        ? [...cluster.peers]
-        : cluster.peers.map(({ otherAddrs: _otherAddrs, ...peer }) => peer),
+    peers: [...cluster.peers],
     publishIpv6: cluster.publishIpv6,
-    // An earlier version discards a file with this field, so it restores no routes to tasks that it cannot isolate.
     isolation: cluster.isolation,
   };
 }

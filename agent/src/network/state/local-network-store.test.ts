@@ -19,7 +19,7 @@ const bridge = (index: number): LocalNetwork => ({
   gateway: `10.${index}.0.1`,
 });
 
-test('an older version sees only the networks and fields it knows, and its changes survive the next upgrade', () => {
+test('networks.json has only plain bridge networks, and wins a conflict with the other file', () => {
   const directory = mkdtempSync(join(tmpdir(), 'skep-networks-'));
   onTestFinished(() => {
     rmSync(directory, { recursive: true });
@@ -37,7 +37,7 @@ test('an older version sees only the networks and fields it knows, and its chang
   const path = join(directory, 'networks.json');
   expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual({ v: 1, ...predefined, networks: [bridge(0)] });
 
-  // The older version removes net0, and reuses the group of net1 and the subnet of net2.
+  // This file lacks net0, and reuses the group of net1 and the subnet of net2.
   const created = { ...bridge(9), groupIndex: 1, subnet: '10.2.0.0/16' };
   writeFileSync(path, JSON.stringify({ v: 1, ...predefined, networks: [created] }));
   expect(open().read()?.networks).toEqual([created, { ...isolated, groupIndex: 3 }]);

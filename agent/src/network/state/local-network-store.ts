@@ -14,7 +14,7 @@ const Pool = z.object({
 });
 const PartialPool = Pool.extend({ subnet: z.string().exactOptional(), gateway: z.string().exactOptional() });
 
-/** The fields that versions before 0.3.0 know. They do not start if `networks.json` has any other. */
+/** The fields that `networks.json` stores. */
 const BaseRecord = Pool.extend({
   id: z.string(),
   name: z.string(),
@@ -63,8 +63,8 @@ interface StoredNetworks {
 }
 
 /**
- * Stores local networks in two files, so that a rollback works. `networks.json` lists the networks that every version runs
- * correctly. `networks-extended.json` has the full record of each network with newer fields.
+ * Stores local networks in two files. `networks.json` lists the plain bridge networks. `networks-extended.json` has the
+ * full record of each network with other fields. The files are not replaced together, so `networks.json` wins a conflict.
  */
 export class LocalNetworkStore {
   readonly #base: StateFile<z.infer<typeof BaseFile>>;
@@ -90,16 +90,16 @@ export class LocalNetworkStore {
       (network) => extended.find(({ id }) => id === network.id) ?? network,
     );
     for (const network of extended.filter((one) => !isPlainBridge(one))) {
-      const newer = base.networks.find((other) => conflicts(network, other));
-      if (newer === undefined) {
+      const rival = base.networks.find((other) => conflicts(network, other));
+      if (rival === undefined) {
         const isTaken = networks.some(({ groupIndex }) => groupIndex === network.groupIndex);
         networks.push(
           isTaken ? { ...network, groupIndex: freeGroupIndex([...networks, ...extended]) } : network,
         );
       } else {
         this.#logger.warn(
-          { network, replacedBy: newer.name },
-          'dropped a network whose name or subnet was reused after a rollback',
+          { network, replacedBy: rival.name },
+          'dropped a network whose name or subnet belongs to another network',
         );
       }
     }

@@ -30,8 +30,6 @@ export interface HostFacts {
   readonly ipv6?: Ipv6Facts;
   /** Each peer's index in the mesh's marks. Stable across restarts, because connections carry them. */
   readonly nodeIndexes: ReadonlyMap<string, number>;
-  /** Running containers that predate conntrack zones per entry host. Assigning zones would break their connections. */
-  readonly earlierContainers: ReadonlySet<string>;
   /** Mesh ports, as `tcp/8080`, that are reserved or that a host process holds. They are skipped. */
   readonly heldPorts: ReadonlySet<string>;
   /** The addresses and subnets of the cloud's metadata service. */

@@ -23,7 +23,7 @@ export interface ClusterTopology {
   readonly peers: readonly WirePeer[];
   /** Whether the published ports of services are also open on IPv6. */
   readonly publishIpv6?: boolean | undefined;
-  /** The reserved ports. They have their own file, because earlier versions would discard the cluster file. */
+  /** The reserved ports. They are stored in their own file. */
   readonly portSettings?: Omit<WirePortSettings, 'publishIpv6'> | undefined;
   /** The nodes that can encrypt, this host included. Absent in the state that is loaded from the cluster file. */
   readonly wireguardPeers?: readonly WireGuardPeer[];
@@ -74,7 +74,7 @@ export function completeUpdate({
 /** This host's identity in the cluster. */
 export interface SelfNode {
   readonly nodeId: string;
-  /** The node's host name. It is not persisted, because earlier versions would discard the file. */
+  /** The node's host name. It is not persisted. */
   readonly hostname?: string | undefined;
   /** Underlay IPv4 address that VXLAN packets of this host come from. */
   readonly dataPathAddr: string;

@@ -130,7 +130,6 @@ export const SAMPLE_INPUT: CompleteInput = {
       ['n2', 1],
       ['n3', 2],
     ]),
-    earlierContainers: new Set(),
     heldPorts: new Set(),
   },
   localNetworks: [SAMPLE_BRIDGE],

@@ -17,7 +17,7 @@ export const AddressBinding = z.object({
 });
 export type AddressBinding = z.infer<typeof AddressBinding>;
 
-/** `<data root>/node/addresses.json`. It is not part of `state.json`, because older versions reject unknown fields there. */
+/** `<data root>/node/addresses.json`. */
 export const AddressRecord = z.object({
   advertiseAddr: AddressBinding.optional(),
   dataPathAddr: AddressBinding.optional(),

@@ -65,7 +65,7 @@ test('creates a new socket if there is no holder', async () => {
   await closed(dead);
 });
 
-test('replaces a socket that an older version created at the path', async () => {
+test('replaces a socket that another process created at the path', async () => {
   const first = serving('first');
   await new HeldSocket(path).listen(first);
   await closed(first);

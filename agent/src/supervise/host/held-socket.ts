@@ -82,7 +82,7 @@ export class HeldSocket {
 
   #takeOver(): number | undefined {
     const holder = this.#holder();
-    // An older version may have replaced the socket in the meantime.
+    // Another process may have replaced the socket in the meantime.
     if (holder === undefined || this.#readRecord()[1] !== this.#inode) {
       return undefined;
     }

@@ -29,7 +29,7 @@ export function writeBuild(path: string, build: ManagerBuild, manager: ProcessRe
   renameSync(`${path}.new`, path);
 }
 
-/** Returns the build of a running manager, or undefined if an older swarmd started it. */
+/** Returns the build of a running manager, or undefined if it was not recorded. */
 export function readBuild(path: string, manager: ProcessRecord): ManagerBuild | undefined {
   try {
     const { pid, startTicks, ...build } = BuildRecord.parse(JSON.parse(readFileSync(path, 'utf8')));

@@ -119,7 +119,7 @@ export class ManagerProcess {
     return join(this.#options.runRoot, 'manager.build');
   }
 
-  /** Undefined if no manager is running, or if an older swarmd started it. */
+  /** Undefined if no manager is running, or if its build was not recorded. */
   get runningBuild(): ManagerBuild | undefined {
     return this.#record === undefined ? undefined : readBuild(this.#buildFile, this.#record);
   }

@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net';
 import { SwarmError, parseHostPort, unwrap } from '@skep/kernel';
 import { ADDRESS_CHECK_TIMEOUT_MS, type RpcResponse } from '@skep/wire';
 
-import { DEFAULT_DATA_PATH_PORT } from '@skep/model';
+import { PREVIOUS_RELEASE, DEFAULT_DATA_PATH_PORT } from '@skep/model';
 import { fetchJoinInfo, type JoinChecks } from '../../cluster/certificate-client.ts';
 import { chooseAddresses, hostAddresses, managerAddress } from '../address/address.ts';
 import {
@@ -53,6 +53,12 @@ export async function planJoin(request: SwarmJoinOptions, parts: MembershipOptio
     );
   const explicit = (request.advertiseAddr ?? parts.defaultAdvertiseAddr ?? '') === '' ? undefined : choose();
   const { dataPathPort, cluster } = await fetchInfo();
+  if (cluster === undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `cannot join: the leader runs a version before ${PREVIOUS_RELEASE}. Stop Skep on all managers, upgrade them, and start them again`,
+    );
+  }
   assertDataPathPortIsFree(dataPathPort, host, 'join');
   const planOf = (addresses: NodePorts, warnings: readonly string[] = []): JoinPlan => ({
     addresses: { ...addresses, dataPathPort: dataPathPort ?? DEFAULT_DATA_PATH_PORT },
@@ -60,12 +66,9 @@ export async function planJoin(request: SwarmJoinOptions, parts: MembershipOptio
   });
   // As in Docker, the default is the address from which this host reaches the manager.
   const source = hostAddresses().find(
-    ({ address, internal, family }) => !internal && family === 'IPv4' && address === cluster?.observedAddr,
+    ({ address, internal, family }) => !internal && family === 'IPv4' && address === cluster.observedAddr,
   );
   const first = explicit ?? choose(source?.address);
-  if (cluster === undefined) {
-    return planOf(first);
-  }
   const port = cluster.role === 'manager' ? managerPortOf(first) : imagePortOf(first, parts.ports);
   const [facts, ...managerProblems] = await Promise.all([
     checkReachability(first.advertiseAddr, port, cluster, fetchInfo),

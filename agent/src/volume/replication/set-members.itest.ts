@@ -82,9 +82,6 @@ test('the new volumes of a task join one set before the leader sees them', async
 
   await plain('used');
   expect(await prepareTask(a, ['third', 'used'])).toBe('');
-  a.volumes.connected(9);
-  expect(JSON.stringify(a.reports.at(-1))).not.toContain(setId);
-  a.volumes.connected(10);
 });
 
 test.each(['volume', 'directory'])(

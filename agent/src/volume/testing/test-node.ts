@@ -47,7 +47,7 @@ export class TestNode {
     this.#port = await this.#server.listen(0, '127.0.0.1');
     this.volumes.start((report) => report.t === 'volumes' && this.reports.push(VolumeReport.parse(report)));
     await this.volumes.ready();
-    this.volumes.connected(10);
+    this.volumes.connected();
   }
 
   async stop(): Promise<void> {

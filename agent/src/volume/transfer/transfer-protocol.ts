@@ -16,7 +16,7 @@ export const HEADERS = {
   base: 'skep-base-digest',
   key: 'skep-key',
   offset: 'skep-offset',
-  /** `true` if a final pass will follow these changes. Version 0.3.0 does not send it. */
+  /** `true` if a final pass will follow these changes. */
   live: 'skep-live-pass',
   /** A header, or a trailer if the response had already started. */
   error: 'skep-error',

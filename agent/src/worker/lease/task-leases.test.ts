@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { processTimers } from '@skep/io/timers';
-import { SESSION_LEVEL, levelOf, type Task, type TaskStatus } from '@skep/model';
+import { type Task, type TaskStatus } from '@skep/model';
 import type { LeaseRequest, LeaseResponse } from '@skep/wire';
 
 import type { LeaseGuard } from './lease-guard.ts';
@@ -13,7 +13,7 @@ const READY: TaskStatus = { state: 'ready', atMs: 0, message: '' };
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));
 afterEach(() => void vi.useRealTimers());
 
-function setUp(deadlines = new Map<string, number>(), leaderLevel = SESSION_LEVEL) {
+function setUp(deadlines = new Map<string, number>()) {
   const guard: LeaseGuard = {
     nowMs: () => Date.now(),
     load: () => new Map(deadlines),
@@ -28,7 +28,7 @@ function setUp(deadlines = new Map<string, number>(), leaderLevel = SESSION_LEVE
   const leases = new TaskLeases({ guard, timers: processTimers, log: { warn: vi.fn() }, send, granted });
   leases.start();
   leases.follow({ task, status: READY });
-  leases.connected(leaderLevel);
+  leases.connected();
   const respond = (changes: Partial<LeaseResponse> = {}): void => {
     const { sentAtMs, taskIds, isExtended } = requests.at(-1)!;
     leases.receive({
@@ -53,7 +53,7 @@ test('a task starts after a grant, which counts from its request', () => {
   expect(granted).toHaveBeenCalledWith('t1');
   expect(leases.stateOf(task)).toBe('held');
 
-  leases.connected(SESSION_LEVEL);
+  leases.connected();
   expect(leases.stateOf(task)).toBe('awaited');
 });
 
@@ -92,10 +92,12 @@ test('a restart extends the leases, and the next swarmd shortens them', async ()
   expect(deadlines.get('t1')).toBe(26_000);
 });
 
-test('sends nothing to an older leader, and has no timer without leases', () => {
-  const { leases, requests } = setUp(undefined, levelOf('taskLeases') - 1);
-  vi.advanceTimersByTime(10_000);
+test('sends nothing and has no timer without leases', () => {
+  const { leases, requests } = setUp();
   leases.follow({ task, status: { ...READY, state: 'complete' } });
   leases.follow({ task: { id: 'plain' } as Task, status: READY });
+  requests.length = 0;
+  leases.connected();
+  vi.advanceTimersByTime(10_000);
   expect([requests, vi.getTimerCount()]).toEqual([[], 0]);
 });

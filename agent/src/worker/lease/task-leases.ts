@@ -2,14 +2,7 @@ import type { Logger } from 'pino';
 
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, errorMessage, every, type Timers } from '@skep/kernel';
-import {
-  LEASE_EXPIRED_ERROR,
-  LEASE_MS,
-  isTerminalState,
-  sessionSupports,
-  type Task,
-  type TaskStatus,
-} from '@skep/model';
+import { LEASE_EXPIRED_ERROR, LEASE_MS, isTerminalState, type Task, type TaskStatus } from '@skep/model';
 import type { LeaseRequest, LeaseResponse } from '@skep/wire';
 
 import type { StartOptions } from '../../engine/api/container-api.ts';
@@ -44,7 +37,6 @@ interface Lease {
 export class TaskLeases {
   readonly #ports: LeasePorts;
   readonly #leases = new Map<string, Lease>();
-  #leaderLevel = 0;
   /** Whether the leader of the current session has allowed starts. */
   #mayStart = false;
   #isRequestQueued = false;
@@ -131,8 +123,7 @@ export class TaskLeases {
     }
   }
 
-  connected(leaderLevel: number): void {
-    this.#leaderLevel = leaderLevel;
+  connected(): void {
     this.#mayStart = false;
     this.#request();
   }
@@ -203,7 +194,7 @@ export class TaskLeases {
   }
 
   #request(): void {
-    if (this.#leases.size > 0 && sessionSupports(this.#leaderLevel, 'taskLeases')) {
+    if (this.#leases.size > 0) {
       this.#ports.send({
         t: 'renewLeases',
         sentAtMs: this.#ports.guard.nowMs(),

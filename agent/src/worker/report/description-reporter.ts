@@ -16,8 +16,8 @@ interface Ports {
 }
 
 /**
- * Keeps the leader's copy of the node description up to date. Managers of every version accept the message, but do not
- * acknowledge it and may fail to store it. A change is therefore repeated with exponential backoff.
+ * Keeps the leader's copy of the node description up to date. The leader does not acknowledge the message, and
+ * may fail to store it. A change is therefore repeated with exponential backoff.
  */
 export class DescriptionReporter {
   readonly #ports: Ports;

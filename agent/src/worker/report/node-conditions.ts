@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import { sessionSupports, type ObservedCondition } from '@skep/model';
+import { type ObservedCondition } from '@skep/model';
 import { type ConditionReport } from '@skep/wire';
 
 import type { LogProblems } from '../../engine/api/engine-api.ts';
@@ -55,9 +55,8 @@ export class NodeConditions {
     this.#report();
   }
 
-  /** A session with a manager of this session level has opened. */
-  connected(level: number, send: (report: ConditionReport) => void): void {
-    this.#send = sessionSupports(level, 'nodeConditions') ? send : undefined;
+  connected(send: (report: ConditionReport) => void): void {
+    this.#send = send;
     this.#report();
   }
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { globalTimers } from '@skep/kernel/testing';
-import { levelOf, type TaskState, type TaskStatus } from '@skep/model';
+import { type TaskState, type TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
 import { StatusReporter } from './status-reporter.ts';
@@ -114,11 +114,8 @@ describe('StatusReporter', () => {
   });
 });
 
-test.each([
-  [levelOf('safeDefaults') - 1, undefined],
-  [levelOf('safeDefaults'), ['/srv']],
-])('a leader of level %i gets the local data %j', (level, localData) => {
+test('reports the local data of a task', () => {
   reporter.report('t1', { ...status('running'), localData: ['/srv'] });
-  reporter.connected(level);
-  expect(sent.map(({ updates }) => updates[0]?.status.localData)).toEqual([localData]);
+  reporter.connected();
+  expect(sent.map(({ updates }) => updates[0]?.status.localData)).toEqual([['/srv']]);
 });

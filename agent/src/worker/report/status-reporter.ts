@@ -1,6 +1,6 @@
 import { processTimers } from '@skep/io/timers';
 import { defined, type Timers } from '@skep/kernel';
-import { sessionSupports, type TaskStatus } from '@skep/model';
+import { type TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
 import type { WorkerStore } from '../state/worker-store.ts';
@@ -24,22 +24,6 @@ interface Report extends ReportOptions {
 
 const isUrgent = (report: Report): boolean => report.isUrgent === true || URGENT.has(report.status.state);
 
-/** Omits the fields that an older leader rejects. */
-function toUpdate(
-  { taskId, status, imageDigest }: Report,
-  leaderLevel: number,
-): StatusMessage['updates'][number] {
-  return defined({
-    taskId,
-    status: defined({
-      ...status,
-      readiness: sessionSupports(leaderLevel, 'readinessChecks') ? status.readiness : undefined,
-      localData: sessionSupports(leaderLevel, 'safeDefaults') ? status.localData : undefined,
-    }),
-    imageDigest: sessionSupports(leaderLevel, 'digestReports') ? imageDigest : undefined,
-  });
-}
-
 /** Persists statuses until they are acknowledged. */
 export type StatusStore = Pick<WorkerStore, 'saveStatuses' | 'markAcked'>;
 
@@ -54,7 +38,6 @@ export class StatusReporter {
   #inFlight: { readonly batch: number; readonly updates: readonly Report[] } | undefined;
   #batch = 0;
   #isConnected = false;
-  #leaderLevel = 0;
   readonly #timers: Timers;
   #cancelHeld: (() => void) | undefined;
   /** Whether the delay for intermediate states has elapsed. */
@@ -94,8 +77,7 @@ export class StatusReporter {
     this.#pending.delete(taskId);
   }
 
-  connected(leaderLevel = 0): void {
-    this.#leaderLevel = leaderLevel;
+  connected(): void {
     this.#isConnected = true;
     this.#isHeldDue = true;
     this.#flush();
@@ -173,7 +155,7 @@ export class StatusReporter {
     this.#send({
       t: 'status',
       batch: this.#batch,
-      updates: updates.map((report) => toUpdate(report, this.#leaderLevel)),
+      updates: updates.map(({ taskId, status, imageDigest }) => defined({ taskId, status, imageDigest })),
     });
   }
 }

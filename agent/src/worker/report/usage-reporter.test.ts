@@ -89,12 +89,8 @@ test('continues after a failure, and drops a measurement from an earlier session
   expect(sent).toHaveLength(0);
 });
 
-test.each([
-  [9, undefined],
-  [10, [['web', [1]]]],
-])('sends histograms only to a leader that knows them (level %i)', async (level, latency) => {
-  reporter.connected(level);
+test('reports the latency histograms', async () => {
   reporter.start(10_000);
   await vi.advanceTimersByTimeAsync(500);
-  expect(sent.map((report) => report.latency)).toEqual([latency]);
+  expect(sent.map((report) => report.latency)).toEqual([[['web', [1]]]]);
 });

@@ -2,7 +2,6 @@ import type { Logger } from 'pino';
 
 import { sleep } from '@skep/io/timers';
 import { errorMessage, type Timers } from '@skep/kernel';
-import { sessionSupports } from '@skep/model';
 import {
   HOST_METRICS,
   ROUTE_METRICS,
@@ -57,14 +56,9 @@ export class UsageReporter {
   #cancel: () => void = () => undefined;
   /** Incremented on each start and stop, to discard measurements in progress. */
   #generation = 0;
-  #leaderLevel = 0;
 
   constructor(ports: UsagePorts) {
     this.#ports = ports;
-  }
-
-  connected(leaderLevel: number): void {
-    this.#leaderLevel = leaderLevel;
   }
 
   /** Starts reporting, or changes the interval. */
@@ -133,10 +127,8 @@ export class UsageReporter {
         ...(routes && {
           routes: { ids: [...routes.keys()], rows: packMetrics(ROUTE_METRICS, [...routes.values()]) },
         }),
-        ...(latency && sessionSupports(this.#leaderLevel, 'latencyHistograms')
-          ? { latency: [...latency] }
-          : {}),
-        ...(denials && sessionSupports(this.#leaderLevel, 'isolation') ? { denials: denials.recent } : {}),
+        ...(latency && { latency: [...latency] }),
+        ...(denials && { denials: denials.recent }),
       });
     }
   }

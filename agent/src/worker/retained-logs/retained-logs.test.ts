@@ -12,7 +12,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { processTimers } from '@skep/io/timers';
-import { SESSION_LEVEL } from '@skep/model';
 import type { RetainedLogsReport } from '@skep/wire';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
@@ -129,7 +128,7 @@ test('a read or a list during the move waits for it', async () => {
 test('expired logs are deleted and reported, and a reader gets the reason', async () => {
   const logs = await start();
   const reports: RetainedLogsReport[] = [];
-  logs.connected(SESSION_LEVEL, (report) => reports.push(report));
+  logs.connected((report) => reports.push(report));
   logs.configure({ retention: { periodMs: 60_000, maxBytes: MIB } });
   await logs.retain('web', { id: 't1' });
   await logs.sweep();
@@ -138,12 +137,6 @@ test('expired logs are deleted and reported, and a reader gets the reason', asyn
   await logs.sweep();
   expect([reports.at(-1)?.services, readdirSync(directory)]).toEqual([[], []]);
   await expect(read(logs, 't1')).rejects.toThrow('expire after 1m');
-});
-
-test('an older leader gets no report', async () => {
-  const reports: RetainedLogsReport[] = [];
-  (await start()).connected(8, (report) => reports.push(report));
-  expect(reports).toEqual([]);
 });
 
 test('disk pressure evicts large logs, and a full disk evicts all without failing the removal', async () => {

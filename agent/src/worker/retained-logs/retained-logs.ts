@@ -8,7 +8,6 @@ import {
   STACK_LABEL,
   describeLogRetention,
   isLogReadable,
-  sessionSupports,
   type LogSettings,
 } from '@skep/model';
 import {
@@ -80,14 +79,13 @@ export class RetainedLogs {
     this.#stopSweeps = poll(this.#options.timers, SWEEP_MS, () => void this.sweep());
   }
 
-  /** The next sweep applies the limits. Without settings, as from an older leader, the current ones remain. */
+  /** The next sweep applies the limits. Without settings, the current ones remain. */
   configure(settings: LogSettings | undefined): void {
     this.#retention = settings?.retention ?? this.#retention;
   }
 
-  /** A session with a manager of this session level has opened. */
-  connected(level: number, send: (report: RetainedLogsReport) => void): void {
-    this.#send = sessionSupports(level, 'retainedLogs') ? send : undefined;
+  connected(send: (report: RetainedLogsReport) => void): void {
+    this.#send = send;
     this.#report();
   }
 

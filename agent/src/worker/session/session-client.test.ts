@@ -4,7 +4,7 @@ import { pino } from 'pino';
 import { describe, expect, test } from 'vitest';
 
 import type { Timers } from '@skep/kernel';
-import type { NodeDescription } from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_MIN, type NodeDescription } from '@skep/model';
 import {
   AgentMessage,
   RPC_TABLE,
@@ -16,7 +16,7 @@ import {
 } from '@skep/wire';
 
 import type { NodeTls } from '../../cluster/identity-store.ts';
-import { SessionClient } from './session-client.ts';
+import { SessionClient, type SessionPorts } from './session-client.ts';
 
 const DESCRIPTION: NodeDescription = {
   hostname: 'n',
@@ -60,6 +60,10 @@ class TestManagers {
   readonly starting = new Set<string>();
   readonly sessions: string[] = [];
   readonly dialed: string[] = [];
+  level: number | undefined = SESSION_LEVEL;
+  readonly statuses: AgentMessage[] = [];
+  /** Follows each welcome, even if the agent has begun to close the connection. */
+  afterWelcome: ManagerMessage | undefined;
   queries = 0;
   heartbeats = 0;
   hasThread = false;
@@ -111,6 +115,10 @@ class TestManagers {
           } else {
             setImmediate(read);
           }
+          const next = response.t === 'welcome' ? this.afterWelcome : undefined;
+          if (next !== undefined) {
+            setImmediate(() => events.emit('message', Buffer.from(encodeFrame(next))));
+          }
         }
       },
       on: (event: string, listener: (...args: never[]) => void) =>
@@ -145,7 +153,11 @@ class TestManagers {
           managers: [],
           dataPathPort: 4789,
           cluster: { id: 'c', name: 'default' },
+          ...(this.level === undefined ? {} : { level: this.level }),
         };
+      case 'status':
+        this.statuses.push(message);
+        return undefined;
       default:
         return undefined;
     }
@@ -156,6 +168,7 @@ function newClient(
   managers: TestManagers,
   timers: TestTimers,
   managersChanged: (managers: readonly ManagerAddress[]) => void = () => undefined,
+  ports: Partial<SessionPorts> = {},
 ): SessionClient {
   return new SessionClient({
     log: pino({ level: 'silent' }),
@@ -171,8 +184,59 @@ function newClient(
     random: () => 0.5,
     timers,
     dial: managers.dial,
+    ...ports,
   });
 }
+
+describe('the session level of the leader', () => {
+  const status = { state: 'running', atMs: 1, message: 'started' } as const;
+  const report = (localData?: string[]): AgentMessage => ({
+    t: 'status',
+    batch: 1,
+    updates: [{ taskId: 't1', status: { ...status, ...(localData && { localData }) } }],
+  });
+
+  test.each([
+    [SESSION_LEVEL, ['/srv']],
+    [SESSION_LEVEL_MIN, undefined],
+  ])('level %i gets the local data %j', async (level, localData) => {
+    const timers = new TestTimers();
+    const managers = Object.assign(new TestManagers(timers), { level });
+    const client = newClient(managers, timers);
+    client.start();
+    await timers.advance(1_000);
+    client.send(report(['/srv']));
+    expect(managers.statuses).toEqual([report(localData)]);
+    await client.stop();
+  });
+
+  test.each([SESSION_LEVEL_MIN - 1, undefined])(
+    'level %s gets no session until its upgrade',
+    async (level) => {
+      const timers = new TestTimers();
+      const managers = Object.assign(new TestManagers(timers), { level });
+      managers.afterWelcome = { t: 'assignments', mode: 'complete', resultsIn: '', changes: [] };
+      const events: string[] = [];
+      const errors: string[] = [];
+      const client = newClient(managers, timers, undefined, {
+        log: pino({ level: 'error' }, { write: (line: string) => void errors.push(line) }),
+        opened: () => void events.push('opened'),
+        received: ({ t }) => void events.push(t),
+        leaderTooOld: (addr) => void events.push(`${addr} is too old`),
+      });
+      client.start();
+      await timers.advance(3_000);
+      expect(events.splice(0)).toEqual(['h1 is too old', 'h1 is too old']);
+      expect(errors).toEqual([expect.stringContaining('Stop Skep on all managers, upgrade them, and start')]);
+      expect(client.send(report())).toBe(false);
+      expect(managers.closeCodes).toContain(1012);
+      managers.level = SESSION_LEVEL;
+      await timers.advance(3_000);
+      expect(events).toEqual(['opened', 'assignments']);
+      await client.stop();
+    },
+  );
+});
 
 describe('SessionClient', () => {
   test.each([

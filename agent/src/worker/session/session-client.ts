@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 
 import { processTimers, resolvesWithin } from '@skep/io/timers';
 import { backoffMs, errorMessage, type Timers } from '@skep/kernel';
+import { PREVIOUS_RELEASE, SESSION_LEVEL, SESSION_LEVEL_MIN } from '@skep/model';
 import {
   AssignmentsAssembler,
   CLOSE_RESTART,
@@ -9,6 +10,8 @@ import {
   RPC_TABLE,
   decodeFrame,
   encodeFrame,
+  forPreviousLeader,
+  isPreviousRelease,
   type AgentMessage,
   type HeartbeatFault,
   type ManagerAddress,
@@ -28,6 +31,8 @@ const RETRY = { baseMs: 20, maxMs: 1_000 };
 /** Backoff for a host that the leader rejects as a clone. */
 const CLONE_RETRY_MIN_MS = 1_000;
 const CLONE_RETRY_MAX_MS = 15_000;
+/** Retry interval while the leader is too old. It is short, so that the leader does not replace this node's tasks. */
+const OLD_LEADER_RETRY_MS = 2_000;
 /** Timers run before frames are read. If this process was blocked, the response is among those frames. */
 const READ_DELAY_MS = 50;
 /** Timeout for the close handshake on shutdown. */
@@ -49,6 +54,8 @@ export interface SessionPorts {
   /** Called for each message from the leader after the welcome. */
   received(message: ManagerMessage): void;
   closed(): void;
+  /** Called instead of `opened` if the leader's session level is not supported. The client keeps retrying. */
+  leaderTooOld?(addr: string): void;
   /** Called when the acknowledgement of a heartbeat is overdue. */
   heartbeatLate?(): void;
   /** Called when the leader reports that this node was removed. */
@@ -70,6 +77,8 @@ export class SessionClient {
   #socket: RpcSocket | undefined;
   #isRunning = false;
   #isOpen = false;
+  /** The session level in the last welcome. */
+  #leaderLevel: number = SESSION_LEVEL;
   #leaderHint: string | undefined;
   #search: LeaderSearch | undefined;
   /** The connection to a new leader, which was found while the former session was still open. */
@@ -130,7 +139,7 @@ export class SessionClient {
     if (!this.#isOpen || socket === undefined) {
       return false;
     }
-    socket.send(encodeFrame(message));
+    socket.send(encodeFrame(isPreviousRelease(this.#leaderLevel) ? forPreviousLeader(message) : message));
     return socket.bufferedAmount < BUFFERED_BYTES_MAX;
   }
 
@@ -144,6 +153,8 @@ export class SessionClient {
       const wasOpen = connection !== undefined && (await this.#attempt(connection));
       if (this.#cloneRejections > rejections) {
         await this.#pause(backoffMs(rejections, { baseMs: CLONE_RETRY_MIN_MS, maxMs: CLONE_RETRY_MAX_MS }));
+      } else if (this.#leaderLevel < SESSION_LEVEL_MIN) {
+        await this.#pause(OLD_LEADER_RETRY_MS);
       }
       failures = wasOpen ? 0 : failures + 1;
       await this.#pause(backoffMs(failures, RETRY, () => this.#ports.random()));
@@ -207,11 +218,18 @@ export class SessionClient {
       stopWaiting = this.#timers.after(READ_DELAY_MS, () => socket.terminate());
     });
     const assembler = new AssignmentsAssembler();
+    let isRejected = false;
     socket.on('message', (data: Uint8Array) => {
-      const message = this.#decode(socket, data, assembler);
+      const message = isRejected ? undefined : this.#decode(socket, data, assembler);
       if (message?.t === 'welcome' && !this.#isOpen) {
-        stopWaiting();
-        this.#opened(socket, addr, message);
+        isRejected = !this.#acceptLevel(addr, message);
+        if (isRejected) {
+          // The welcome timeout stays, in case the leader never completes the close handshake.
+          socket.close(CLOSE_RESTART);
+        } else {
+          stopWaiting();
+          this.#opened(socket, addr, message);
+        }
       } else if (message !== undefined) {
         this.#receive(message);
       }
@@ -256,6 +274,24 @@ export class SessionClient {
       socket.terminate();
       return undefined;
     }
+  }
+
+  /** Records the leader's session level, and returns whether it is supported. */
+  #acceptLevel(addr: string, { level = 0 }: Welcome): boolean {
+    const isKnown = level === this.#leaderLevel;
+    this.#leaderLevel = level;
+    if (level >= SESSION_LEVEL_MIN) {
+      return true;
+    }
+    if (!isKnown) {
+      this.#ports.log.error(
+        { addr, sessionLevel: level },
+        `the leader runs a version before ${PREVIOUS_RELEASE}, which this node does not support; its containers keep running. ` +
+          'Stop Skep on all managers, upgrade them, and start them again',
+      );
+    }
+    this.#ports.leaderTooOld?.(addr);
+    return false;
   }
 
   #opened(socket: RpcSocket, addr: string, welcome: Welcome): void {

@@ -8,9 +8,11 @@ import { AssignmentChange, ExecEnded } from '@skep/wire';
 import { StateDatabase, type StateDatabaseOptions, type StateWrite } from '../../process/state-database.ts';
 import { emptyAssignmentState, tableOf, type AssignmentState } from './assignment-state.ts';
 
+/** `TaskStatus.localData` has its own table, because the previous release drops a status with that field. */
 const SCHEMA = `
 CREATE TABLE IF NOT EXISTS assignment (kind TEXT NOT NULL, id TEXT NOT NULL, value BLOB NOT NULL, PRIMARY KEY (kind, id)) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS status (taskId TEXT PRIMARY KEY, value BLOB NOT NULL, isAcked INTEGER NOT NULL) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS localData (taskId TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS shellEnd (value BLOB NOT NULL);
 `;
 
@@ -28,6 +30,8 @@ const PERSISTED_KINDS: ReadonlySet<string> = new Set([
   'policy',
   'hostPorts',
 ]);
+
+type StatusRow = { taskId: string; value: Uint8Array; isAcked: number; data: Uint8Array | null };
 
 /**
  * Persists this node's assignments and task statuses, so that a restarted swarmd resumes immediately, even without a
@@ -56,9 +60,14 @@ export class WorkerStore {
 
   loadStatuses(): Map<string, { readonly status: TaskStatus; readonly isAcked: boolean }> {
     const statuses = new Map<string, { status: TaskStatus; isAcked: boolean }>();
-    for (const row of this.#database.read('SELECT taskId, value, isAcked FROM status')) {
-      const { taskId, value, isAcked } = row as { taskId: string; value: Uint8Array; isAcked: number };
-      const status = TaskStatus.safeParse(decodeCbor(value));
+    const query =
+      'SELECT taskId, s.value, isAcked, d.value AS data FROM status s LEFT JOIN localData d USING (taskId)';
+    for (const row of this.#database.read(query)) {
+      const { taskId, value, isAcked, data } = row as StatusRow;
+      const status = TaskStatus.safeParse({
+        ...(decodeCbor(value) as object),
+        ...(data && { localData: decodeCbor(data) }),
+      });
       if (status.success) {
         statuses.set(taskId, { status: status.data, isAcked: isAcked === 1 });
       }
@@ -68,10 +77,7 @@ export class WorkerStore {
 
   /** Writes an assignment update in one transaction. */
   save(changes: readonly AssignmentChange[], options: { readonly isComplete: boolean }): void {
-    const writes = changes
-      .filter(({ kind }) => PERSISTED_KINDS.has(kind))
-      .map(withoutRequests)
-      .map(assignmentWrite);
+    const writes = changes.filter(({ kind }) => PERSISTED_KINDS.has(kind)).map(assignmentWrite);
     this.#database.write(options.isComplete ? [deleteAll('assignment'), ...writes] : writes);
   }
 
@@ -80,11 +86,14 @@ export class WorkerStore {
    * failure, next to its replacement.
    */
   saveStatuses(updates: readonly { readonly taskId: string; readonly status: TaskStatus }[]): void {
-    const writes = updates.map(({ taskId, status }) => ({
-      key: `status/${taskId}`,
-      sql: 'INSERT OR REPLACE INTO status (taskId, value, isAcked) VALUES (?, ?, 0)',
-      values: [taskId, encodeCbor(status)],
-    }));
+    const writes = updates.flatMap(({ taskId, status: { localData, ...status } }) => [
+      {
+        key: `status/${taskId}`,
+        sql: 'INSERT OR REPLACE INTO status (taskId, value, isAcked) VALUES (?, ?, 0)',
+        values: [taskId, encodeCbor(status)],
+      },
+      localDataWrite(taskId, localData),
+    ]);
     this.#database.write(writes, { isDurable: updates.some(({ status }) => isTerminalState(status.state)) });
   }
 
@@ -95,7 +104,10 @@ export class WorkerStore {
 
   forgetTask(taskId: string): void {
     const sql = 'DELETE FROM status WHERE taskId = ?';
-    this.#database.write([{ key: `status/${taskId}`, sql, values: [taskId] }]);
+    this.#database.write([
+      { key: `status/${taskId}`, sql, values: [taskId] },
+      localDataWrite(taskId, undefined),
+    ]);
   }
 
   /** Returns the pending end reports of exec sessions. */
@@ -117,7 +129,7 @@ export class WorkerStore {
 
   /** Deletes all state when the node leaves the cluster. */
   clear(): void {
-    this.#database.write(['assignment', 'status', 'shellEnd'].map(deleteAll));
+    this.#database.write(['assignment', 'status', 'localData', 'shellEnd'].map(deleteAll));
   }
 
   close(): void {
@@ -127,6 +139,17 @@ export class WorkerStore {
 
 function deleteAll(table: string): StateWrite {
   return { key: table, sql: `DELETE FROM ${table}` };
+}
+
+function localDataWrite(taskId: string, localData: TaskStatus['localData']): StateWrite {
+  const key = `localData/${taskId}`;
+  return localData === undefined
+    ? { key, sql: 'DELETE FROM localData WHERE taskId = ?', values: [taskId] }
+    : {
+        key,
+        sql: 'INSERT OR REPLACE INTO localData (taskId, value) VALUES (?, ?)',
+        values: [taskId, encodeCbor(localData)],
+      };
 }
 
 function assignmentWrite(change: AssignmentChange): StateWrite {
@@ -139,13 +162,4 @@ function assignmentWrite(change: AssignmentChange): StateWrite {
         values: [kind, id, encodeCbor(change.value)],
       }
     : { key, sql: 'DELETE FROM assignment WHERE kind = ? AND id = ?', values: [kind, id] };
-}
-
-/** After a downgrade, swarmd would drop a task with these fields. The next session repeats them. */
-function withoutRequests(change: AssignmentChange): AssignmentChange {
-  if (change.op !== 'put' || change.kind !== 'task') {
-    return change;
-  }
-  const { digestRequest: _request, preflight: _preflight, ...value } = change.value;
-  return { ...change, value };
 }

@@ -5,7 +5,7 @@ import { effectiveStopGraceNs, type ContainerHook, type Task, type TaskStatus } 
 
 import type { ExecApi, ExecConfig } from '../../engine/api/exec-api.ts';
 import { lastLines } from '../../process/last-lines.ts';
-import { isPostStartDone } from './legacy-status.ts';
+import { isPostStartDone } from './post-start-status.ts';
 import { hookReason, type TaskFailure } from './task-reason.ts';
 
 /** Timeout for all post_start hooks. Longer work belongs in a separate service. */

@@ -6,7 +6,7 @@ import type { ContainerApi } from '../../engine/api/container-api.ts';
 import type { ImagePuller } from '../pull/image-puller.ts';
 import { withImage } from './task-reason.ts';
 
-/** The leader cannot store a digest until all managers are upgraded, so the report is repeated. */
+/** The leader may fail to store a digest, so the report is repeated. */
 const REPEAT = { baseMs: 1_000, maxMs: 60_000 };
 
 interface Ports {
@@ -69,7 +69,7 @@ export class TaskImages {
     }
   }
 
-  /** Reports the digest of a container that already runs, such as one from before an upgrade, if the leader requests it. */
+  /** Reports the digest of a container that already runs, if the leader requests it. */
   async reportRunning(containerId: string): Promise<void> {
     if (this.#runner.task().digestRequest !== undefined) {
       const details = await this.#ports.containers.inspect(containerId).catch(() => undefined);

@@ -14,7 +14,7 @@ import type { WireTask } from '@skep/wire';
 
 import type { HealthState } from '../../engine/api/container-api.ts';
 import type { LeaseState } from '../lease/task-leases.ts';
-import { POST_START_DONE, isPostStartDone } from './legacy-status.ts';
+import { POST_START_DONE, isPostStartDone } from './post-start-status.ts';
 import type { Verdict } from './readiness-status.ts';
 import type { SidecarWait } from './sidecars.ts';
 import type { PostStart } from './task-hooks.ts';

@@ -245,7 +245,7 @@ describe('TaskRunner', () => {
     expect([host.image, host.digests.at(-1)]).toEqual(['app:1@sha256:other', undefined]);
   });
 
-  test('reports the digest of a container that an earlier version started', async () => {
+  test('reports the digest of an adopted container', async () => {
     const host = new FakeHost();
     const task = { ...newTask('running', 'app:1'), digestRequest: { mustWait: false } };
     const runner = run(

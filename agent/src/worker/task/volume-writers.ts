@@ -73,7 +73,7 @@ export class VolumeWriters {
       .some((task) => task.oneOff === undefined && this.#sourcesOf(task).some(overlaps));
   }
 
-  /** Includes all bind mounts, because a task of an older stack has no label for its data directories. */
+  /** Includes all bind mounts, because a task may write to a data directory without the label that declares it. */
   #sourcesOf(task: Task): string[] {
     const binds = (task.spec.container.mounts ?? []).flatMap(({ type, source = '', readOnly }) =>
       type === 'bind' && readOnly !== true ? [source] : [],

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 
-import { isPostStartDone } from './legacy-status.ts';
+import { isPostStartDone } from './post-start-status.ts';
 
-test('recognizes the status that 0.2.0 reports after post_start', () => {
+test('recognizes the stored status after post_start', () => {
   expect(isPostStartDone({ message: 'post_start has ended, waits for its health check' })).toBe(true);
   expect(isPostStartDone({ message: 'starting' })).toBe(false);
 });
