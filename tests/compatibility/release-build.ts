@@ -112,7 +112,7 @@ function pathsIn(directory: string): ReleaseBuild {
     swarmd: join(directory, 'agent/swarmd.mjs'),
     manager: join(directory, 'manager/manager.mjs'),
     cli: join(directory, 'cli/swarm.mjs'),
-    postgres: join(directory, RELEASED_POSTGRES),
+    postgres: [join(directory, RELEASED_POSTGRES), join(directory, 'postgres/18')].find(existsSync) ?? '',
     contract: join(directory, 'lib/contract.mjs'),
     cliProgram: join(directory, 'lib/cli-program.mjs'),
   };
