@@ -1,3 +1,4 @@
+import { parseRetryAfter } from '@skep/io/retry-after';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { JsonResponse } from '../../transport/json-request.ts';
@@ -32,25 +33,20 @@ export const isRateLimited = ({ status, headers }: JsonResponse, message: string
 export function delayMsOf(headers: Headers, nowMs: number, rejections: number): number {
   // The server's own time makes the delay independent of clock skew.
   const serverMs = Date.parse(headers.date ?? '') || nowMs;
-  const delays = [retryAfterMs(headers, serverMs), resetMs(headers, serverMs)].filter(
-    (each) => !Number.isNaN(each),
+  const delays = [parseRetryAfter(headers['retry-after'], serverMs), resetMs(headers, serverMs)].filter(
+    (each) => each !== undefined,
   );
   const delayMs = delays.length > 0 ? Math.max(...delays) : BACKOFF_MS * 2 ** rejections;
   return Math.min(Math.max(delayMs, DELAY_MS_MIN), DELAY_MS_MAX);
 }
 
-function retryAfterMs(headers: Headers, serverMs: number): number {
-  const seconds = numberHeader(headers, 'retry-after');
-  return seconds === undefined ? Date.parse(headers['retry-after'] ?? '') - serverMs : seconds * 1000;
-}
-
-function resetMs(headers: Headers, serverMs: number): number {
+function resetMs(headers: Headers, serverMs: number): number | undefined {
   const reset = numberHeader(headers, 'x-ratelimit-reset') ?? numberHeader(headers, 'ratelimit-reset');
   const remaining =
     numberHeader(headers, 'x-ratelimit-remaining') ?? numberHeader(headers, 'ratelimit-remaining');
   // With quota left, the header describes another limit than the one that rejected the request.
   if (reset === undefined || (remaining ?? 0) > 0) {
-    return Number.NaN;
+    return undefined;
   }
   return reset * 1000 - (reset < UNIX_TIME_MIN ? 0 : serverMs);
 }

@@ -1,7 +1,7 @@
+import { parseRetryAfter } from '@skep/io/retry-after';
 import { sleep } from '@skep/io/timers';
 import { backoffMs } from '@skep/kernel';
 import { discard, headerOf, rateLimitError, type RegistryResponse } from './registry-response.ts';
-import { parseRetryAfter } from './retry-after.ts';
 
 export interface RegistryTimeouts {
   /** Timeout for the response headers. */

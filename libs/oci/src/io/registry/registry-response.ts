@@ -1,6 +1,6 @@
 import type { PoolResponse } from '@skep/io/http-pool';
+import { parseRetryAfter } from '@skep/io/retry-after';
 import { SwarmError, formatDurationMs, isRecord, stringAt, tryParseJson } from '@skep/kernel';
-import { parseRetryAfter } from './retry-after.ts';
 
 const ERROR_BODY_BYTES_MAX = 16 * 1024;
 

@@ -1,4 +1,5 @@
 import { errnoOf } from '@skep/io/fs';
+import { parseRetryAfter } from '@skep/io/retry-after';
 import { backoffMs } from '@skep/kernel';
 
 /** With these limits the delays add up to between 32 and 64 seconds. */
@@ -29,8 +30,5 @@ export const isTransientError = (error: unknown): boolean => TRANSIENT_ERRNOS.ha
 /** Exponential backoff with jitter after attempt `attempt` (from 1). `Retry-After`, in seconds or as a date, is the minimum. */
 export function retryDelayMs(attempt: number, retryAfter: string | undefined, nowMs: number): number {
   const delayMs = backoffMs(attempt - 1, { baseMs: FIRST_DELAY_MS }, Math.random);
-  const requestedMs = /^\d+$/.test(retryAfter ?? '')
-    ? Number(retryAfter) * 1000
-    : Date.parse(retryAfter ?? '') - nowMs;
-  return Math.max(delayMs, Number.isNaN(requestedMs) ? 0 : Math.min(requestedMs, RETRY_AFTER_MAX_MS));
+  return Math.max(delayMs, Math.min(parseRetryAfter(retryAfter, nowMs) ?? 0, RETRY_AFTER_MAX_MS));
 }

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 import { readBody, sendRequest } from '@skep/io/http';
+import { parseRetryAfter } from '@skep/io/retry-after';
 import { VERSION, isRecord, tryParseJson } from '@skep/kernel';
 
 import type { NetworkContext } from '../certificate-ports.ts';
@@ -44,12 +45,6 @@ export class AcmeProblem extends IssuanceError {
 function problemTypeOf(body: unknown): string {
   const type = isRecord(body) ? body['type'] : undefined;
   return typeof type === 'string' && type.startsWith(PROBLEM_PREFIX) ? type.slice(PROBLEM_PREFIX.length) : '';
-}
-
-/** Parses `Retry-After`, which is a number of seconds or an HTTP date. */
-function parseRetryAfter(header: string | undefined, nowMs: number): number | undefined {
-  const delayMs = /^\d+$/.test(header ?? '') ? Number(header) * 1000 : Date.parse(header ?? '') - nowMs;
-  return delayMs > 0 ? delayMs : undefined;
 }
 
 /** The context of one call to the ACME library. */
@@ -103,7 +98,9 @@ export async function acmeAdapter<C extends AdapterRequest>(config: C): Promise<
   const data =
     (await readBody(response, BODY_BYTES_MAX).catch(failed)) ?? failed('the response is too large');
   const { statusCode: status = 0, headers } = response;
-  call.retryAfterMs = parseRetryAfter(headers['retry-after'], Date.now());
+  const delayMs = parseRetryAfter(headers['retry-after'], Date.now());
+  // A delay of zero must not replace the caller's own backoff.
+  call.retryAfterMs = delayMs === 0 ? undefined : delayMs;
   // The library repeats a request with the new nonce.
   if (status >= 300 && problemTypeOf(tryParseJson(data)) !== 'badNonce') {
     throw new AcmeProblem(status, tryParseJson(data), call.retryAfterMs);

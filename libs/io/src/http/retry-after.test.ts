@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+
 import { parseRetryAfter } from './retry-after.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 5, 12, 0, 0);
