@@ -5,7 +5,7 @@ import type { TaskStatus } from '@skep/model';
 import type { AssignmentChange, WireTask } from './assignments.ts';
 import { forPreviousAgent, forPreviousLeader } from './previous-release.ts';
 
-const status: TaskStatus = { state: 'running', timestampMs: 1, message: 'started' };
+const status: TaskStatus = { state: 'running', atMs: 1, message: 'started' };
 const withData: TaskStatus = { ...status, localData: ['/srv'] };
 
 test('a previous leader gets statuses without local data', () => {
