@@ -45,7 +45,7 @@ export const WirePayload = z.strictObject({
   id: z.string(),
   name: z.string(),
   data: z.instanceof(Uint8Array),
-  /** If set, the node renders the template for each task. Sent from session level 5 on. */
+  /** If set, the node renders the template for each task. */
   templating: ConfigSpec.shape.templating,
 });
 export type WirePayload = z.infer<typeof WirePayload>;
@@ -83,17 +83,12 @@ const AssignmentPut = z.discriminatedUnion('kind', [
   put('wireguardPeer', WireGuardPeer),
   put('service', WireService),
   put('endpoint', WireEndpoint),
-  // Only for agents with the gate `ingressProxy`.
   put('proxy', WireProxy),
   put('routes', WireRoutes),
   put('certificate', WireCertificate),
-  // Only for agents with the gate `userLists`.
   put('users', WireUsers),
-  // Only for agents with the gate `retainedLogs`.
   put('logSettings', LogSettings),
-  // Only for agents with the gate `ipv6`.
   put('portSettings', WirePortSettings),
-  // Only for agents with the gate `isolation`.
   put('isolation', WireIsolation),
   put('policy', WirePolicy),
   put('hostPorts', WireHostPorts),
@@ -118,7 +113,7 @@ export const Assignments = z.strictObject({
   resultsIn: z.string(),
   /**
    * Makes an incremental update the first one of a session. The agent keeps its assignments of these kinds, and the
-   * endpoints of other nodes on these networks. The update replaces all others. Needs the gate `retainedAssignments`.
+   * endpoints of other nodes on these networks. The update replaces all others.
    */
   retained: z
     .strictObject({ kinds: z.array(z.enum(ASSIGNMENT_KINDS)), networkIds: z.array(z.string()) })
@@ -127,7 +122,7 @@ export const Assignments = z.strictObject({
 });
 export type Assignments = z.infer<typeof Assignments>;
 
-/** Consecutive bytes of a large {@link Assignments} message. Only for agents with the gate `assignmentParts`. */
+/** Consecutive bytes of a large {@link Assignments} message. */
 export const AssignmentsPart = z.strictObject({
   t: z.literal('assignmentsPart'),
   data: z.instanceof(Uint8Array),

@@ -3,8 +3,6 @@ import { z } from 'zod';
 import { SwarmError } from '@skep/kernel';
 import { BuildOptions, BuildQuota, BuildRecord, BuildTimeoutMs, RegistryCredentials } from '@skep/model';
 
-// Everything in this file is only for agents with the gate `clusterBuilds`.
-
 /** A node uses it as a file name. */
 const BuildId = z.string().regex(/^[a-z0-9]{1,64}$/i);
 
@@ -16,9 +14,9 @@ export const BuildRestrictions = z.strictObject({
   nodeAddresses: z.array(z.string()).optional(),
   /** The full tags that services use, with a service for each. If present, the tags of others cannot be replaced. */
   usedTags: z.record(z.string(), z.string()).optional(),
-  /** The project that owns the new images. The build can use the images of this project. Only for agents with the gate `projectImages`. */
+  /** The project that owns the new images. The build can use the images of this project. */
   imageScope: z.strictObject({ project: z.string(), others: z.array(z.string()).optional() }).optional(),
-  /** The quota of the build's project, which also binds administrators. Only for agents with the gate `buildLimits`. */
+  /** The quota of the build's project, which also binds administrators. */
   limits: z.strictObject({ project: z.string(), ...BuildQuota.omit({ timeoutMs: true }).shape }).optional(),
 });
 export type BuildRestrictions = z.infer<typeof BuildRestrictions>;
@@ -30,7 +28,7 @@ export const BuildJob = z.strictObject({
   /** `stack:<name>` or `user:<id>`. A later job of the same owner can replace the tags that this one assigns. */
   tagOwner: z.string(),
   restrictions: BuildRestrictions,
-  /** The images that the stack runs under the tags of this build. Only for agents with the gate `buildReuse`. */
+  /** The images that the stack runs under the tags of this build. */
   deployedImages: z.array(z.string()).optional(),
 });
 export type BuildJob = z.infer<typeof BuildJob>;

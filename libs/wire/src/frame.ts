@@ -1,10 +1,6 @@
 import type { z } from 'zod';
 
-import { SwarmError, decodeCbor, encodeCbor, isSwarmError } from '@skep/kernel';
-
-import { isLegacyFrameRejection } from './legacy-errors.ts';
-
-const FRAME_REJECTED = 'frame_rejected';
+import { SwarmError, decodeCbor, encodeCbor } from '@skep/kernel';
 
 /** Maximum frame size for both sides. Larger payloads are split into stream parts. */
 export const FRAME_BYTES_MAX = 32 * 1024 * 1024;
@@ -33,16 +29,8 @@ export function parseMessage<S extends z.ZodType>(schema: S, message: unknown): 
     throw new SwarmError(
       'invalid_argument',
       `frame refused: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'unknown form'}`,
-      { cause: result.error, details: { reason: FRAME_REJECTED } },
+      { cause: result.error },
     );
   }
   return result.data;
-}
-
-/** Whether the peer rejected a frame because it does not fit the peer's schema, as an older version does with a new request. */
-export function isFrameRejected(error: unknown): boolean {
-  return (
-    isSwarmError(error, 'invalid_argument') &&
-    (error.details['reason'] === FRAME_REJECTED || isLegacyFrameRejection(error.message))
-  );
 }

@@ -7,7 +7,6 @@ import { RetainedLogsFilter, RetainedLogsPage, RetainedTask } from './retained-l
 import { VOLUME_SET_REQUESTS, VOLUME_SET_RESPONSES } from './volume-sets.ts';
 import { VOLUME_REQUESTS, VOLUME_RESPONSES } from './volumes.ts';
 
-/** Only for agents with the gate `diskUsage`. */
 const DISK_REQUESTS = [
   z.strictObject({ ask: z.literal('diskUsage') }),
   /** Removes the entries that no build uses and that share no layer with an image. */
@@ -43,13 +42,12 @@ export const HostRequest = z.discriminatedUnion('ask', [
   z.strictObject({
     ask: z.literal('volumes'),
     measure: z.boolean(),
-    /** Also lists the data directories on local disks, with their paths as names. Only for agents with the gate `copyLineage`. */
+    /** Also lists the data directories on local disks, with their paths as names. */
     withDirectories: z.boolean().optional(),
   }),
   z.strictObject({ ask: z.literal('files'), volume: Name, path: Path }),
   /** The latest health check results of a container. */
   z.strictObject({ ask: z.literal('probes'), container: Name }),
-  /** Only for agents with the gate `retainedLogs`. */
   z.strictObject({ ask: z.literal('retainedLogs'), filter: RetainedLogsFilter }),
   /** The next four requests are rejected for the container of a task. */
   z.strictObject({ ask: z.literal('startContainer'), container: Name }),
@@ -68,7 +66,7 @@ export const HostRequest = z.discriminatedUnion('ask', [
     image: z.string().min(1).max(1024),
     /** Registry credentials, tried in order. An anonymous pull comes last. */
     logins: z.array(RegistryCredentials).max(10),
-    /** The local tag for an image that is pulled by digest. Only for agents with the gate `imageSharing`. */
+    /** The local tag for an image that is pulled by digest. */
     tag: z.string().min(1).max(1024).optional(),
   }),
   /** Resolves a reference to its current digest in the registry, without pulling. */
@@ -77,19 +75,19 @@ export const HostRequest = z.discriminatedUnion('ask', [
     image: z.string().min(1).max(1024),
     logins: z.array(RegistryCredentials).max(10),
   }),
-  /** The tags of a repository in its registry, newest versions first. Only for agents with the gate `imageTags`. */
+  /** The tags of a repository in its registry, newest versions first. */
   z.strictObject({
     ask: z.literal('imageTags'),
     image: z.string().min(1).max(1024),
     logins: z.array(RegistryCredentials).max(10),
   }),
-  /** The digest of an image in its registry, and its cosign signatures. Only for agents with the gate `imageSignatures`. */
+  /** The digest of an image in its registry, and its cosign signatures. */
   z.strictObject({
     ask: z.literal('imageSignatures'),
     image: z.string().min(1).max(1024),
     logins: z.array(RegistryCredentials).max(10),
   }),
-  /** Whether one of the programs is on the PATH. Only for agents with the gate `programQueries`. */
+  /** Whether one of the programs is on the PATH. */
   z.strictObject({
     ask: z.literal('hasProgram'),
     names: z.array(z.string().regex(/^[a-z][a-z0-9-]{0,99}$/)).max(4),
@@ -98,7 +96,7 @@ export const HostRequest = z.discriminatedUnion('ask', [
   z.strictObject({
     ask: z.literal('removeVolume'),
     volume: Name,
-    /** First remove the containers of ended tasks that mount it. Only for agents with the gate `volumeInventory`. */
+    /** First remove the containers of ended tasks that mount it. */
     withEndedTasks: z.boolean().optional(),
   }),
   ...VOLUME_REQUESTS,
@@ -163,7 +161,7 @@ export type ContainerReference = z.infer<typeof ContainerReference>;
 
 export const HostImage = z.object({
   id: z.string(),
-  /** The manifest digest, by which peers fetch the image. Agents without the gate `imageSharing` do not report it. */
+  /** The manifest digest, by which peers fetch the image. */
   manifest: z.string().optional(),
   /** Whether the image is known to exist in a registry. If absent, true when the image has a digest. */
   isInRegistry: z.boolean().optional(),
@@ -187,7 +185,7 @@ export const HostVolume = z.object({
   isAnonymous: z.boolean(),
   /** The remote source of a volume that is not stored on the host, such as `nfs :/share`. */
   mountedFrom: z.string().optional(),
-  /** Identifies the data across moves. Agents without the gate `volumeInventory` do not report it. */
+  /** Identifies the data across moves. */
   dataId: z.string().optional(),
   sizeBytes: z.number().optional(),
   measuredAtMs: z.number().optional(),

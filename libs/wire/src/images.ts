@@ -23,12 +23,12 @@ export const NodeImage = z.object({
   /** For example `linux/amd64`. */
   platform: z.string().max(100),
   sizeBytes: z.int().nonnegative(),
-  /** Build time from the image configuration. Agents up to 0.2.0 do not send it. */
+  /** Build time from the image configuration. */
   createdAtMs: z.int().optional(),
 });
 export type NodeImage = z.infer<typeof NodeImage>;
 
-/** The complete image list of a node, sent after each change. Only for managers with the gate `imageSharing`. */
+/** The complete image list of a node, sent after each change. */
 export const ImageReport = z.object({
   t: z.literal('images'),
   /** The port of the node's peer image server. Absent if it does not serve images. */
@@ -44,7 +44,7 @@ export const FindImageRequest = z.object({
   /** Nodes that failed to provide the image. */
   failedNodes: z.array(z.string()).max(1000),
   hasRegistryFailed: z.boolean(),
-  /** The node can pull through a relay and act as one. Agents up to 0.3.0 do not send it. */
+  /** The node can pull through a relay and act as one. */
   canRelay: z.boolean().optional(),
 });
 
@@ -89,7 +89,7 @@ export const SpareImagesResponse = z.object({
   t: z.literal('spare'),
   /** The images whose copy on this node can be removed. */
   images: z.array(Digest).max(10_000),
-  /** The images that no service, rollback or stack revision needs. Managers up to 0.4.0 do not send it. */
+  /** The images that no service, rollback or stack revision needs. */
   unneeded: z.array(Digest).max(10_000).optional(),
   /** Those of `unneeded` that have, for each tag, a newer image of the same repository that is needed. */
   superseded: z.array(Digest).max(10_000).optional(),

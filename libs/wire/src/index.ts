@@ -21,7 +21,7 @@ export {
 export { AssignmentsAssembler, encodeAssignments } from './assignments-frame.ts';
 export { ErrorRecordSchema, fromWireError, toWireError } from './error-record.ts';
 export { identityDigest, isIssuedBy, isOnlyOutsideValidity } from './trusted-roots.ts';
-export { FRAME_BYTES_MAX, decodeFrame, isFrameRejected, encodeFrame } from './frame.ts';
+export { FRAME_BYTES_MAX, decodeFrame, encodeFrame } from './frame.ts';
 export { BootstrapIdentity, BootstrapSettings, NODE_FILE, RAFT_FILE, RemovalMark } from './host-files.ts';
 export { caDigest, digestOfToken, newJoinToken, toPem } from './join-token.ts';
 export {
@@ -161,4 +161,10 @@ export {
 export { WireFloatingIp } from './floating-ip.ts';
 export { PEER_HEADER, SOCKET_AUDIT_BATCH_MAX, SOCKET_AUDIT_TEXT_MAX, SocketRequest } from './socket-audit.ts';
 export type { LeaseRequest, LeaseResponse } from './leases.ts';
-export { forPreviousAgent, forPreviousLeader, isPreviousRelease } from './previous-release.ts';
+export {
+  UNSUPPORTED_AGENT,
+  forPreviousAgent,
+  forPreviousLeader,
+  isPreviousRelease,
+  unsupportedAgentFrame,
+} from './previous-release.ts';

@@ -1,4 +1,4 @@
-// The assignments for the isolation of projects and for network policies. Only for agents with the gate `isolation`.
+// The assignments for the isolation of projects and for network policies.
 import { z } from 'zod';
 
 import { PortConfig } from '@skep/model';
@@ -10,7 +10,7 @@ export const ISOLATION_ID = 'cluster';
 export const WireIsolation = z.strictObject({
   /** The projects other than the default one, oldest first. */
   projects: z.array(z.string()),
-  /** The IDs of the nodes whose agent enforces nothing. */
+  /** The IDs of the nodes that enforce nothing, because the leader rejects their sessions. */
   olderNodes: z.array(z.string()),
   /** By node ID: its IPv6 addresses and its address in front of a NAT. */
   nodeAddresses: z.record(z.string(), z.array(z.string())),

@@ -49,7 +49,6 @@ export const JoinInfoRequest = z.object({
 export const JoinInfoResponse = z.object({
   t: z.literal('joinInfo'),
   dataPathPort: z.int().optional(),
-  /** Absent up to 0.3.0. */
   cluster: z
     .object({
       role: z.enum(['worker', 'manager']),

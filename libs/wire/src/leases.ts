@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 const TaskIds = z.array(z.string().max(64)).max(10_000);
 
-/** Requests or renews the leases of tasks. Only for leaders with the gate `taskLeases`. */
+/** Requests or renews the leases of tasks. */
 export const LeaseRequest = z.strictObject({
   t: z.literal('renewLeases'),
   /** On the node's monotonic clock. The leader only echoes it. */

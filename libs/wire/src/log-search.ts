@@ -11,7 +11,7 @@ import {
 /** One search reads at most this many logs of a node. */
 export const SEARCHED_LOGS_MAX = 2_000;
 
-/** Only for agents with the gate `logSearch`. The response arrives as `data`, with one {@link LogSearchProgress} per line. */
+/** The response arrives as `data`, with one {@link LogSearchProgress} per line. */
 export const LogSearchOpen = z.strictObject({
   kind: z.literal('searchLogs'),
   logs: z

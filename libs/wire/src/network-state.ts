@@ -9,7 +9,7 @@ export const WireNetwork = z.strictObject({
   vni: z.int(),
   /** Each subnet in CIDR notation, with the gateway address that is reserved for the hosts. */
   subnets: z.array(z.strictObject({ subnet: z.string(), gateway: z.string() })),
-  /** The IPv6 subnet of a dual-stack network; see `dualStackOf`. Only for agents with the gate `ipv6`. */
+  /** The IPv6 subnet of a dual-stack network; see `dualStackOf`. */
   ipv6: z.strictObject({ subnet: z.string(), gateway: z.string(), range: z.string().optional() }).optional(),
   isInternal: z.boolean(),
   isIngress: z.boolean(),
@@ -48,7 +48,7 @@ export const WirePeer = z.strictObject({
 });
 export type WirePeer = z.infer<typeof WirePeer>;
 
-/** The WireGuard identity of a node. Only for agents with the gate `encryptedNetworks`. */
+/** The WireGuard identity of a node. */
 export const WireGuardPeer = z.strictObject({
   nodeId: z.string(),
   publicKey: z.base64().length(44),
@@ -69,7 +69,7 @@ export const WireService = z.strictObject({
   ingressPorts: z.array(PortConfig),
   /** Published ports that are balanced evenly over all tasks, instead of preferring tasks on the receiving node. */
   evenPorts: z.array(z.int()).optional(),
-  /** DNS also lists the tasks that are not healthy yet. Only for agents with the gate `peerDiscovery`. */
+  /** DNS also lists the tasks that are not healthy yet. */
   hasPeerDiscovery: z.boolean().optional(),
   /** DNS aliases per network. */
   aliases: z.array(z.strictObject({ networkId: z.string(), names: z.array(z.string()) })),
@@ -129,17 +129,17 @@ export const WireEndpoint = z.strictObject({
   /** Without prefix length. */
   address: z.string(),
   isServing: z.boolean(),
-  /** The task was serving when its node went down, and can be adopted. Only for agents with the gate `lostTasks`. */
+  /** The task was serving when its node went down, and can be adopted. */
   isLost: z.boolean().optional(),
-  /** See `isAwaitingPort`. This and `targets` are only for agents with the gate `portReadiness`. */
+  /** See `isAwaitingPort`. */
   isAwaitingPort: z.boolean().optional(),
-  /** Set instead of `isServing` for a ready task outside the live set; see `TaskRole`. Needs the gate `trials`. */
+  /** Set instead of `isServing` for a ready task outside the live set; see `TaskRole`. */
   role: z.enum(['trial', 'spare']).optional(),
   /** On the ingress network: the targets that differ from those of the service. */
   targets: z.record(z.string(), WireTarget).optional(),
   /**
    * Aliases of a standalone container, or the host names of a task. A task that is stopping has none, and gives up its
-   * slot name too. Sent from session level 8 on.
+   * slot name too.
    */
   aliases: z.array(z.string()).optional(),
 });

@@ -1,8 +1,9 @@
 // The fields that peers of the previous release reject, because their schemas are strict. No other module knows them.
 // Empty the two conversions when `SESSION_LEVEL_MIN` rises.
-import { SESSION_LEVEL } from '@skep/model';
+import { PREVIOUS_RELEASE, SESSION_LEVEL } from '@skep/model';
 
 import type { AssignmentChange } from './assignments.ts';
+import { encodeFrame } from './frame.ts';
 import type { AgentMessage } from './session.ts';
 
 /** Whether the other end of a session, which has reported `level`, needs the conversions of this module. */
@@ -40,6 +41,15 @@ export function forPreviousAgent(change: AssignmentChange): AssignmentChange {
       return change;
   }
 }
+
+export const UNSUPPORTED_AGENT: string = `the managers require Skep ${PREVIOUS_RELEASE} or later on every node: stop Skep on this node, install the new version and start it`;
+
+/**
+ * Returns the frame that rejects the session of an agent before the previous release. Such an agent ignores close reasons,
+ * but logs the name of an unknown field. It then reconnects, and keeps its containers and its identity.
+ */
+export const unsupportedAgentFrame = (): Uint8Array =>
+  encodeFrame({ t: 'heartbeatAck', [UNSUPPORTED_AGENT]: true });
 
 function omit<T extends object, K extends keyof T>(value: T, key: K): Omit<T, K> {
   const { [key]: _omitted, ...rest } = value;

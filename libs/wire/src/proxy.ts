@@ -37,9 +37,9 @@ export const WireRoutes = z.strictObject({
   ranks: z.record(z.string(), z.int()).optional(),
   /** The projects whose tasks may send requests. Absent for the console, and if that is only the default project. */
   access: z.strictObject({ project: z.string(), allowProjects: z.array(z.string()).optional() }).optional(),
-  /** Present for a service that can sleep: how long a request waits for a task. Needs the gate `heldRequests`. */
+  /** Present for a service that can sleep: how long a request waits for a task. */
   holdTimeoutMs: z.int().positive().optional(),
-  /** Present for a service with canary or blue-green updates. Needs the gate `trials`. */
+  /** Present for a service with canary or blue-green updates. */
   trial: z
     .strictObject({
       /** Present while a revision is on trial. */
@@ -53,7 +53,7 @@ export const WireRoutes = z.strictObject({
   routes: z.array(
     z.strictObject({
       ...ServedRoute.shape,
-      /** A copy of the digests instead of `usersId`, if the leader or the agent lacks the gate `userLists`. */
+      /** A copy of the digests instead of `usersId`. No supported leader sends it. */
       userDigests: z.array(z.string()).optional(),
     }),
   ),
@@ -70,7 +70,7 @@ export const WireCertificate = z.strictObject({
 });
 export type WireCertificate = z.infer<typeof WireCertificate>;
 
-/** A proxy holds a request for a service that has no task. Needs the gate `heldRequests`. */
+/** A proxy holds a request for a service that has no task. */
 export const WakeRequest = z.strictObject({ t: z.literal('wake'), serviceId: z.string().max(64) });
 
 const Count = z.int().nonnegative();
@@ -87,7 +87,7 @@ const TrafficCounts = z.strictObject({
 });
 export type TrafficCounts = z.infer<typeof TrafficCounts>;
 
-/** The traffic since the previous report, for each service with a revision on trial. Needs the gate `trials`. */
+/** The traffic since the previous report, for each service with a revision on trial. */
 export const TrialReport = z.strictObject({
   t: z.literal('trials'),
   services: z

@@ -32,7 +32,7 @@ export const ExecOffsets = z.strictObject({
 });
 export type ExecOffsets = z.infer<typeof ExecOffsets>;
 
-/** Reports the end of a resumable exec session, for the audit log. Only for managers with the gate `resumableExec`. */
+/** Reports the end of a resumable exec session, for the audit log. */
 export const ExecEnded = z.strictObject({
   t: z.literal('shellEnded'),
   /** The target, as the manager specified it: either `taskId` or `container`. */

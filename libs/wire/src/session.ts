@@ -21,7 +21,7 @@ import { VOLUME_STREAMS, VolumeReport } from './volumes.ts';
 /** The major version of the session protocol. A manager rejects agents with an unknown version. */
 export const SESSION_PROTOCOL_VERSION = 1;
 
-/** The WebSocket close code of an agent that is restarting and will reconnect shortly. Older managers ignore it. */
+/** The WebSocket close code of an agent that is restarting and will reconnect shortly. */
 export const CLOSE_RESTART = 1012;
 
 export const ManagerAddress = z.strictObject({
@@ -40,7 +40,7 @@ const logOptions = {
   untilMs: z.int().optional(),
   stdout: z.boolean(),
   stderr: z.boolean(),
-  /** Applies after `tail`. Only for agents with the gate `logSearch`. */
+  /** Applies after `tail`. */
   filter: LogFilterSchema.optional(),
 };
 
@@ -53,11 +53,11 @@ const execOptions = {
   user: z.string().optional(),
   env: z.array(z.string()).optional(),
   workingDir: z.string().optional(),
-  /** Makes the session resumable. Only for agents with the gate `resumableExec`. */
+  /** Makes the session resumable. */
   shell: ResumableExecOptions.optional(),
 };
 
-/** Streams about a host rather than its tasks. Only for agents with the gate `hostStreams`. */
+/** Streams about a host rather than its tasks. */
 export const HostStreamOpen = z.discriminatedUnion('kind', [
   /** The response arrives as `data`. */
   z.strictObject({ kind: z.literal('host'), question: HostRequest.catch({ ask: 'unknown' }) }),
@@ -91,14 +91,12 @@ export const StatsOpen = z.strictObject({
 export const StreamOpen = z.discriminatedUnion('kind', [
   LogsOpen,
   ExecOpen,
-  /** Attaches to a one-off task, with the parts of `exec`. Only for agents with the gate `oneOffStreams`. */
+  /** Attaches to a one-off task, with the parts of `exec`. */
   z.strictObject({ kind: z.literal('run'), taskId: z.string() }),
   StatsOpen,
-  /** Lists the names of the local volumes, as JSON. This and the next two are for backups, from session level 4 on. */
+  /** No supported leader opens this stream or the next two. */
   z.strictObject({ kind: z.literal('listVolumes') }),
-  /** Exports a volume as a tar archive. */
   z.strictObject({ kind: z.literal('saveVolume'), name: z.string() }),
-  /** Creates a volume from a tar archive. An existing volume must be empty. */
   z.strictObject({ kind: z.literal('loadVolume'), name: z.string() }),
   ...HostStreamOpen.options,
 ]);
@@ -203,7 +201,7 @@ export const AgentMessage = z.discriminatedUnion('t', [
   z.strictObject({ t: z.literal('resync') }),
   /** The node is leaving the cluster. Its tasks are rescheduled immediately. */
   z.strictObject({ t: z.literal('leave') }),
-  /** Sent only after `measure` has requested it, because the oldest managers do not support it. */
+  /** Sent only after `measure` has requested it. */
   UsageReport,
   ImageReport,
   VolumeReport,
@@ -232,7 +230,7 @@ export const ManagerMessage = z.discriminatedUnion('t', [
     managers: z.array(ManagerAddress).max(64),
     dataPathPort: z.int(),
     cluster: z.strictObject({ id: z.string(), name: z.string() }),
-    /** The manager's session level, on the same scale as the agents'. Only for agents with the gate `resumableExec`. */
+    /** The manager's session level, on the same scale as the agents'. */
     level: z.int().optional(),
   }),
   z.strictObject({
@@ -252,13 +250,13 @@ export const ManagerMessage = z.discriminatedUnion('t', [
   z.strictObject({ t: z.literal('close'), streamId: z.int().positive() }),
   /** The node was removed from the cluster. The agent stops its tasks and deletes its identity. */
   z.strictObject({ t: z.literal('removed') }),
-  /** Instead of `welcome`: this node has a live session from `addr`. Only for agents of session level 9 or later. */
+  /** Instead of `welcome`: this node has a live session from `addr`. */
   z.strictObject({ t: z.literal('cloned'), addr: z.string(), cloneAddr: z.string() }),
-  /** Sets the reporting interval for `usage`. Only for agents of session level 2 or later. */
+  /** Sets the reporting interval for `usage`. */
   z.strictObject({ t: z.literal('measure'), everyMs: z.int().min(1_000) }),
-  /** A cluster upgrade is in progress; see the call `reportUpgrade`. Only for agents of session level 3 or later. */
+  /** A cluster upgrade is in progress; see the call `reportUpgrade`. */
   z.strictObject({ t: z.literal('upgrade') }),
-  /** Asks whether silent nodes respond on the data path. Only for agents with the gate `peerPings`. */
+  /** Asks whether silent nodes respond on the data path. */
   z.strictObject({ t: z.literal('pingPeers'), nodeIds: PingedPeers }),
   LeaseResponse,
   StreamPart,

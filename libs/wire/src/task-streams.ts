@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 const taskPath = { taskId: z.string(), path: z.string().max(4096) };
 
-/** Streams to the ports and files of a task. Only for agents with the gate `taskStreams`. */
+/** Streams to the ports and files of a task. */
 export const TASK_STREAMS = [
   /**
    * Connects to a TCP port in the task's network namespace. An empty `data` part reports the connection, and `exitCode`

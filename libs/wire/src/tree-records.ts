@@ -30,7 +30,6 @@ export interface TreeEntry {
 export interface SnapshotSummary {
   readonly labels: Labels;
   readonly dataId: string;
-  /** Absent from agents without the gate `copyLineage`. */
   readonly clock?: Readonly<Record<string, number>> | undefined;
   readonly frozenMs: number;
 }

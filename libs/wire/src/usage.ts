@@ -4,7 +4,7 @@ import { DENIALS_MAX, WireDenial } from './isolation.ts';
 
 /**
  * The metrics of a task, in wire order. The list is append-only: a reader ignores extra values, and treats those that
- * an older writer omits as unknown. `...Total` are counters since the container started.
+ * the writer omits as unknown. `...Total` are counters since the container started.
  */
 export const TASK_METRICS = [
   'cpuSecondsTotal',

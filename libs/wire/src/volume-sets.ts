@@ -60,7 +60,7 @@ export const SetStatus = z.object({
 export type SetStatus = z.infer<typeof SetStatus>;
 
 /**
- * Requests of the leader, as members of `HostRequest`. All are idempotent, and require the gate `volumeSets`. A request
+ * Requests of the leader, as members of `HostRequest`. All are idempotent. A request
  * with a lower `revision` than the node has accepted fails with `failed_precondition`.
  */
 export const VOLUME_SET_REQUESTS = [

@@ -14,7 +14,6 @@ const DirectoryPath = z
   .string()
   .max(4096)
   .regex(/^(?:\/(?!\.\.?(?:\/|$))[^/\0]+)+$/);
-/** A path requires the gate `copyLineage`. */
 export const CopyName = z.union([VolumeName, DirectoryPath]);
 export const TransferId = z.string().regex(/^[a-zA-Z0-9-]{1,64}$/);
 const transferFields = { transferId: TransferId, volume: CopyName };
@@ -38,7 +37,7 @@ export const BoundVolumesRequest = z.object({ t: z.literal('boundVolumes') });
 export const BoundVolumesResponse = z.object({
   t: z.literal('volumeNames'),
   names: z.array(z.string()),
-  /** The volumes that only a forced removal may delete. One without services is the only copy of a removed service's data. Leaders up to 0.3.0 omit it. */
+  /** The volumes that only a forced removal may delete. One without services is the only copy of a removed service's data. */
   bound: z.array(z.object({ name: z.string(), services: z.array(z.string()) })).optional(),
 });
 export type BoundVolumesResponse = z.infer<typeof BoundVolumesResponse>;
@@ -62,7 +61,7 @@ export const VOLUME_REQUESTS = [
   z.strictObject({
     ask: z.literal('pullVolume'),
     ...transferFields,
-    /** The name on the source, if it differs. It requires the gate `volumeRenames`. */
+    /** The name on the source, if it differs. */
     sourceVolume: VolumeName.optional(),
     /** A conversion: the node is its own source, and stages the copy in this volume set, which it creates if needed. */
     setId: VolumeSetId.optional(),
@@ -125,7 +124,7 @@ export const VOLUME_STREAMS = [
     hooks: z.array(BackupHooks).max(1_000),
     freezeTimeoutMs: z.int().positive(),
   }),
-  /** Input: tree records, or the tar archive of a backup by 0.2.0. `commitVolume` follows. */
+  /** Input: tree records, or the tar archive of a copy in that format. `commitVolume` follows. */
   z.strictObject({ kind: z.literal('stageVolume'), ...transferFields, format: z.enum(['tree', 'tar']) }),
   /** Output: an `entry` record for each path of an import's staged copy. It starts each pass. */
   z.strictObject({ kind: z.literal('listImport'), transferId: TransferId, volume: VolumeName }),

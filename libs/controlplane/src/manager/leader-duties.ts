@@ -7,7 +7,6 @@ import { SwarmError } from '@skep/kernel';
 import { restoredLabels } from '@skep/orchestrator/control/stack-restore/stack-copy';
 import type { Store } from '@skep/store';
 
-import { AuditChainStarter } from '../cluster/audit/chain-starter.ts';
 import { HostClient } from '../cluster/broker/host-client.ts';
 import { LeaderStreams } from '../cluster/broker/leader-streams.ts';
 import type { LeaderStreamPorts } from '../cluster/broker/stream-ports.ts';
@@ -32,6 +31,7 @@ import { InventoryController, type InventoryPorts } from '../features/volumes/in
 import { ReplicationController } from '../features/volumes/replication-controller.ts';
 import { TransferController } from '../features/volumes/transfer-controller.ts';
 import type { StageRequest, StagedVolume, TransferPorts } from '../features/volumes/transfer-work.ts';
+import { AuditChainStarter } from '../migrations/chain-starter.ts';
 import type { ControlPlane } from './api/control-plane-api.ts';
 
 /** Creates the leader's streams to the nodes, and the duty that runs one-off tasks. */

@@ -1,4 +1,4 @@
-import { SESSION_LEVEL_LABEL, type Task, type TaskState } from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Task, type TaskState } from '@skep/model';
 import {
   ManagerMessage,
   RPC_ENDPOINTS,
@@ -34,10 +34,9 @@ export class FakeAgent {
   #isStopped = false;
   acked = 0;
 
-  /** @param level The session level. Defaults to that of version 0.1.0. */
-  constructor(node: JoinedNode, managers: readonly string[], level?: number) {
+  constructor(node: JoinedNode, managers: readonly string[], level: number = SESSION_LEVEL) {
     this.node = node;
-    this.#labels = level === undefined ? undefined : { [SESSION_LEVEL_LABEL]: String(level) };
+    this.#labels = { [SESSION_LEVEL_LABEL]: String(level) };
     this.#managers = [...managers];
   }
 

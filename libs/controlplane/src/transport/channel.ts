@@ -60,7 +60,7 @@ export const CLOSE_ABNORMAL = 1006;
 export const CLOSE_POLICY = 1008;
 export const CLOSE_OVERLOADED = 1013;
 
-/** Returns the level that the peer sent in the query string, which older managers ignore. */
+/** Returns the level that the peer sent in the query string. */
 export function reportedLevel({ query }: Pick<Channel, 'query'>): number | undefined {
   return /^[0-9]{1,6}$/.test(query['level'] ?? '') ? Number(query['level']) : undefined;
 }

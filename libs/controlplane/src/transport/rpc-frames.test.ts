@@ -31,7 +31,7 @@ function requestOf(name: RpcCallName): never {
 const replyWith = (frame: string) => (channel: Channel) =>
   channel.onFrame(() => channel.send(bytesOf(frame)));
 
-describe('compatibility with 0.2.0', () => {
+describe('released frames', () => {
   test.each(Object.keys(RELEASED.calls) as RpcCallName[])(
     '%s has the released path and frames',
     async (name) => {
@@ -62,7 +62,8 @@ describe('compatibility with 0.2.0', () => {
     const client = new RpcLoopback({ session: replyWith(RELEASED.unknownCall) }).client();
     await expect(client.call('findLeader', {})).rejects.toMatchObject({
       code: 'unimplemented',
-      message: 'Skep on manager m1 is too old for this request; upgrade it',
+      message:
+        'Skep on manager m1 is too old for this request: stop Skep on all managers, install the new version and start them',
     });
   });
 

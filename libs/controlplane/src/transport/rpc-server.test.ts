@@ -84,12 +84,11 @@ describe('errors', () => {
   });
 
   test.each([
-    ['path', {}],
-    ['tag', { setAttachments: () => ({ t: 'attached' as const, places: [] }) }],
-  ])('a manager that lacks the %s is too old', async (_, handlers) => {
+    ['path', 'unavailable', {}],
+    ['tag', 'unimplemented', { setAttachments: () => ({ t: 'attached' as const, places: [] }) }],
+  ])('a call to a manager that lacks the %s fails as %s', async (_, code, handlers) => {
     const call = new RpcLoopback(handlers).client().call('findNetwork', NETWORK);
-    await expect(call).rejects.toMatchObject({ code: 'unimplemented' });
-    await expect(call).rejects.toThrow('too old to attach standalone containers');
+    await expect(call).rejects.toMatchObject({ code });
   });
 });
 

@@ -4,7 +4,6 @@ import { SwarmError, assert, errorMessage, formatDurationMs, type Timers } from 
 
 import { ErrorRecordSchema, fromWireError } from '../error-record.ts';
 import { decodeFrame, encodeFrame, parseMessage } from '../frame.ts';
-import { isUnknownCall } from '../legacy-errors.ts';
 import type { RpcEndpoint } from './endpoints.ts';
 import { isFinal, isTransient, tryManagers, type RetryPorts } from './retry.ts';
 import { RPC_TABLE, type RpcCall, type RpcCallName, type RpcRequest, type RpcResponse } from './table.ts';
@@ -132,7 +131,6 @@ export class RpcConnection {
 interface SocketFailure {
   readonly reason?: string;
   readonly cause?: unknown;
-  readonly isUnknownPath?: boolean;
 }
 
 const CLOSED: SocketFailure = { reason: 'the connection was closed' };
@@ -156,7 +154,7 @@ class CallSocket {
     socket.on('close', () => this.#fail(CLOSED));
     socket.on('error', (cause) => this.#fail({ reason: errorMessage(cause), cause }));
     socket.on('unexpected-response', (_request, { statusCode }) => {
-      this.#fail({ reason: `status ${String(statusCode)}`, isUnknownPath: statusCode === 404 });
+      this.#fail({ reason: `status ${String(statusCode)}` });
     });
   }
 
@@ -169,9 +167,6 @@ class CallSocket {
     cancelTimeout();
 
     if (!(outcome instanceof Uint8Array)) {
-      if (outcome.isUnknownPath === true) {
-        return this.#tooOld(call, outcome);
-      }
       // The dialer reports a rejected server certificate as a SwarmError.
       throw isFinal(call.retry, outcome.cause) ? outcome.cause : this.#unavailable(call, outcome);
     }
@@ -181,8 +176,12 @@ class CallSocket {
       return parseMessage(call.response, message);
     }
     const error = fromWireError(refusal.data.error);
-    if (isUnknownCall(error.message)) {
-      return this.#tooOld(call, { reason: error.message });
+    // A manager rejects the tag of a call that it lacks.
+    if (error.message.startsWith(`frame refused: ${this.endpoint.tag}: `)) {
+      throw new SwarmError(
+        'unimplemented',
+        `Skep on manager ${this.#addr} is too old for this request: stop Skep on all managers, install the new version and start them`,
+      );
     }
     throw error;
   }
@@ -215,19 +214,6 @@ class CallSocket {
       this.#settle(failure);
       this.#socket.terminate();
     }
-  }
-
-  #tooOld(call: RpcCall, failure: SocketFailure): unknown {
-    const {
-      ifTooOld = { message: `Skep on manager ${this.#addr} is too old for this request; upgrade it` },
-    } = call;
-    if (ifTooOld === 'skip') {
-      throw this.#unavailable(call, failure);
-    }
-    if ('message' in ifTooOld) {
-      throw new SwarmError('unimplemented', ifTooOld.message);
-    }
-    return ifTooOld.response;
   }
 
   #unavailable({ describeFailure, timeoutMs }: RpcCall, { reason, cause }: SocketFailure): SwarmError {

@@ -48,11 +48,6 @@ export interface RpcCall<Request extends z.ZodObject = z.ZodObject, Response ext
   /** Per attempt, including the handshake. */
   readonly timeoutMs: number;
   readonly retry: RetryPolicy;
-  /**
-   * What to do with a manager that lacks the call: treat it as unreachable, use a fixed response, or fail with
-   * `unimplemented` and this message. The default is `unimplemented` with a generic message.
-   */
-  readonly ifTooOld?: 'skip' | { readonly response: z.infer<Response> } | { readonly message: string };
   /** Replaces the message for a manager that did not respond. A timeout has no `reason`. */
   readonly describeFailure?: (addr: string, reason?: string) => string;
 }
@@ -84,25 +79,16 @@ const CERTIFICATE = {
     // Every manager would reject the same token or CA.
     isFinal: ({ code }) => ['permission_denied', 'unauthenticated', 'invalid_argument'].includes(code),
   },
-  ifTooOld: 'skip',
   describeFailure: (addr, reason = 'timed out') =>
     `no response from a manager at ${addr} within 10 s: ${reason}`,
 } satisfies Partial<RpcCall>;
-const ATTACHMENTS = {
-  endpoint: RPC_ENDPOINTS.attachments,
-  timeoutMs: 10_000,
-  ifTooOld: {
-    message:
-      'the managers are too old to attach standalone containers to overlay networks: upgrade Skep on the managers',
-  },
-};
-const IMAGES = { endpoint: RPC_ENDPOINTS.images, timeoutMs: 15_000, ifTooOld: 'skip' } as const;
-const UPGRADE = { endpoint: RPC_ENDPOINTS.upgrade, timeoutMs: 20_000, ifTooOld: 'skip' } as const;
+const ATTACHMENTS = { endpoint: RPC_ENDPOINTS.attachments, timeoutMs: 10_000 };
+const IMAGES = { endpoint: RPC_ENDPOINTS.images, timeoutMs: 15_000 } as const;
+const UPGRADE = { endpoint: RPC_ENDPOINTS.upgrade, timeoutMs: 20_000 } as const;
 const MEMBERSHIP = {
   endpoint: RPC_ENDPOINTS.membership,
   response: MemberResponse,
   timeoutMs: 10_000,
-  ifTooOld: 'skip',
 } as const;
 
 /** Every call and stream on the manager port. See docs/internals/rpc.md. */
@@ -126,7 +112,6 @@ export const RPC_TABLE = {
     endpoint: RPC_ENDPOINTS.join,
     request: JoinInfoRequest,
     response: JoinInfoResponse,
-    ifTooOld: { response: { t: 'joinInfo' } },
   }),
   renewCertificate: call({ ...CERTIFICATE, endpoint: RPC_ENDPOINTS.renewal }),
   pullCredentials: call({
@@ -135,7 +120,6 @@ export const RPC_TABLE = {
     response: PullCredentialsResponse,
     // The leader may have to run a credential helper.
     timeoutMs: 25_000,
-    ifTooOld: { response: { t: 'login' } },
   }),
   setAttachments: call({ ...ATTACHMENTS, request: AttachmentsRequest, response: AttachmentsResponse }),
   findNetwork: call({
@@ -152,8 +136,6 @@ export const RPC_TABLE = {
     request: BoundVolumesRequest,
     response: BoundVolumesResponse,
     timeoutMs: 5_000,
-    // Older managers bind no volumes.
-    ifTooOld: { response: { t: 'volumeNames', names: [] } },
   }),
   auditSocketRequests: call({
     endpoint: RPC_ENDPOINTS.audit,

@@ -1,7 +1,7 @@
 import { MessageChannel, Worker } from 'node:worker_threads';
 
 import { pollUntil } from '@skep/io/timers';
-import { defaultClusterSpec, type ServiceSpec, type Task } from '@skep/model';
+import { DEFAULT_CLUSTER_SETTINGS, defaultClusterSpec, type ServiceSpec, type Task } from '@skep/model';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import { createService } from '@skep/orchestrator/control/service';
 
@@ -77,6 +77,8 @@ export class BenchRun {
       createCluster(
         tx,
         {
+          ...DEFAULT_CLUSTER_SETTINGS,
+          systemReserved: { nanoCpus: 0, memoryBytes: 0 },
           id: 'cluster',
           spec: defaultClusterSpec(),
           ca: { certificatePem: '', keyPem: '', fingerprint: '' },

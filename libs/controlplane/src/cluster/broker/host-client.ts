@@ -2,14 +2,7 @@ import { addAbortSignal, type Readable } from 'node:stream';
 
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, tryParseJson } from '@skep/kernel';
-import {
-  HOST_RESPONSES,
-  isFrameRejected,
-  isTaskStream,
-  type HostResponse,
-  type HostRequest,
-  type HostStreamOpen,
-} from '@skep/wire';
+import { HOST_RESPONSES, type HostResponse, type HostRequest, type HostStreamOpen } from '@skep/wire';
 
 import { controlsOf, exchangePipe, readPipe, writePipe, type BytePipe } from '../../transport/byte-pipe.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
@@ -69,23 +62,8 @@ export class HostClient {
     return exchangePipe(pipeOf(await this.open(nodeId, open)), source);
   }
 
-  /** @throws SwarmError `unimplemented` when the node or the leader is too old for it. */
-  async open(nodeId: string, open: HostStreamOpen): Promise<StreamChannel> {
-    try {
-      return await this.#streams.openStream({ kind: 'host', nodeId, open });
-    } catch (error) {
-      // An older leader does not support the request.
-      if (isFrameRejected(error)) {
-        throw new SwarmError(
-          'unimplemented',
-          isTaskStream(open)
-            ? 'the leader is too old for port forwarding and file copies; upgrade it'
-            : 'the leader is too old to manage the containers, images and volumes of nodes; upgrade it',
-          { cause: error },
-        );
-      }
-      throw error;
-    }
+  open(nodeId: string, open: HostStreamOpen): Promise<StreamChannel> {
+    return this.#streams.openStream({ kind: 'host', nodeId, open });
   }
 }
 

@@ -86,27 +86,3 @@ test('logs skip tasks that ended without a container', () => {
   streams.open({ ...LOGS, serviceId });
   expect(opened).toMatchObject([{ taskId: 'starting' }, { taskId: 'crashed' }, { taskId: 'orphaned' }]);
 });
-
-test('a log filter is not sent to an older agent, whose session it would end', () => {
-  const cluster = new MiniCluster();
-  cluster.addNode('n1');
-  const tx = cluster.store.view();
-  vi.spyOn(tx, 'get').mockReturnValue({ ...tx.list('node')[0], description: undefined } as never);
-  const openOnNode = vi.fn();
-  const streams = new LeaderStreams(
-    {
-      view: (fn) => fn(tx),
-      openOnNode,
-      onApplied: () => () => undefined,
-      retainedLogs: { mayHave: () => false },
-      onSession: () => () => undefined,
-    },
-    vi.fn(),
-  );
-  const onItem = vi.fn();
-  streams
-    .open({ ...LOGS, filter: { pattern: 'x' }, retained: [{ taskId: 'a', nodeId: 'n1' }] })
-    .onItem(onItem);
-  expect(onItem).toHaveBeenCalledWith(expect.objectContaining({ type: 'notice', code: 'unimplemented' }));
-  expect(openOnNode).not.toHaveBeenCalled();
-});

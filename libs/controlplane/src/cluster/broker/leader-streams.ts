@@ -1,8 +1,7 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import { supports, isClientRun, originServiceIdOf, type Task } from '@skep/model';
-import { nodeTitle, preStartTasksOf } from '@skep/orchestrator';
+import { isClientRun, originServiceIdOf, type Task } from '@skep/model';
+import { preStartTasksOf } from '@skep/orchestrator';
 import type { StoreEvent } from '@skep/store';
-import { isTaskStream, type StreamOpen } from '@skep/wire';
 
 import { isPastPreparing, readLogs, type LogRequest } from './follow-logs.ts';
 import { HostClient } from './host-client.ts';
@@ -22,7 +21,7 @@ export class LeaderStreams {
 
   constructor(ports: LeaderStreamPorts, openRun: OpenRun) {
     this.#openRun = openRun;
-    this.#ports = { ...ports, openOnNode: (nodeId, open) => openSupported(ports, nodeId, open) };
+    this.#ports = ports;
   }
 
   /** @throws SwarmError `not_found`, `failed_precondition` (not started yet), `unavailable` (node not connected). */
@@ -46,26 +45,9 @@ export class LeaderStreams {
     }
   }
 
-  /** Checks the agent's version first, because an unknown stream kind would end its session. */
   #openHost({ nodeId, open }: Extract<StreamRequest, { kind: 'host' }>): StreamChannel {
-    const { node, title } = this.#ports.view((tx) => ({
-      node: tx.get('node', nodeId),
-      title: nodeTitle(tx, nodeId),
-    }));
-    if (node === undefined) {
+    if (this.#ports.view((tx) => tx.get('node', nodeId)) === undefined) {
       throw new SwarmError('not_found', `node ${nodeId} not found`);
-    }
-    if (!supports(node, 'hostStreams')) {
-      throw new SwarmError(
-        'unimplemented',
-        `Skep on ${title} is too old for remote access to its containers, images and volumes; upgrade that node`,
-      );
-    }
-    if (isTaskStream(open) && !supports(node, 'taskStreams')) {
-      throw new SwarmError(
-        'unimplemented',
-        `Skep on ${title} is too old for port forwarding and file copies; upgrade that node`,
-      );
     }
     const merged = new MergedStream({ endsWithSources: true });
     merged.add({ stream: this.#ports.openOnNode(nodeId, open), nodeId });
@@ -88,13 +70,6 @@ export class LeaderStreams {
       throw new SwarmError(
         'failed_precondition',
         `task ${task.id} is ${task.status.state}; commands can only run in running tasks`,
-      );
-    }
-    const node = this.#ports.view((tx) => tx.get('node', task.nodeId ?? ''));
-    if (request.shell !== undefined && !supports(node, 'resumableExec')) {
-      throw new SwarmError(
-        'unimplemented',
-        "Skep on this task's node is too old for resumable exec sessions; upgrade that node",
       );
     }
     const merged = new MergedStream({ endsWithSources: true });
@@ -217,19 +192,6 @@ export class LeaderStreams {
     byNode.forEach((ids) => ids.sort());
     return byNode;
   }
-}
-
-/** @throws SwarmError `unimplemented` for a log filter on an older agent, whose session it would end. */
-function openSupported(ports: LeaderStreamPorts, nodeId: string, open: StreamOpen): StreamSource['stream'] {
-  ports.view((tx) => {
-    if ('filter' in open && open.filter !== undefined && !supports(tx.get('node', nodeId), 'logSearch')) {
-      throw new SwarmError(
-        'unimplemented',
-        `Skep on ${nodeTitle(tx, nodeId)} is too old to search logs; upgrade that node`,
-      );
-    }
-  });
-  return ports.openOnNode(nodeId, open);
 }
 
 /** The log of a service includes its `pre_start` steps. */

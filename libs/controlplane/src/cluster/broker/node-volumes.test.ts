@@ -1,18 +1,22 @@
 import { randomBytes } from 'node:crypto';
+import { json } from 'node:stream/consumers';
 
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL_LABEL, type Node } from '@skep/model';
+import { type Node } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import type { ManagerMessage, StreamPart } from '@skep/wire';
 
+import { readPipe, writePipe } from '../../transport/byte-pipe.ts';
 import { STREAM_WINDOW_BYTES, SessionStreams, partBytes } from '../dispatcher/session/session-streams.ts';
-import { assertVolumeBackupsSupported, nodeVolumes } from './node-volumes.ts';
+import { nodeVolumes } from './node-volumes.ts';
+
+const STAGE = { kind: 'stageVolume', transferId: 't', volume: 'data', format: 'tar' } as const;
 
 type Reply = (part: Partial<StreamPart>) => void;
 
-/** Returns a node with the given session level. `agent` handles each message to it. */
-function newNode(level: string, agent: (message: ManagerMessage, reply: Reply) => void) {
+/** Returns a ready node. `agent` handles each message to it. */
+function newNode(agent: (message: ManagerMessage, reply: Reply) => void) {
   const node: Node = {
     id: 'n1',
     version: 1,
@@ -24,7 +28,7 @@ function newNode(level: string, agent: (message: ManagerMessage, reply: Reply) =
       hostname: 'worker-1',
       platform: { architecture: 'x86_64', os: 'linux' },
       resources: { nanoCpus: 1, memoryBytes: 1 },
-      engine: { version: '0.1.0', labels: { [SESSION_LEVEL_LABEL]: level } },
+      engine: { version: '1' },
     },
   };
   const tx = { get: () => node, list: () => [node] } as unknown as ReadTx;
@@ -38,7 +42,7 @@ function newNode(level: string, agent: (message: ManagerMessage, reply: Reply) =
   });
   const view = <T>(fn: (tx: ReadTx) => T): T => fn(tx);
   const volumes = nodeVolumes({ view, openOnNode: (_nodeId, open) => streams.open(open) });
-  return { tx, volumes };
+  return { volumes };
 }
 
 async function* inChunks(data: Buffer, size: number): AsyncGenerator<Uint8Array> {
@@ -52,7 +56,7 @@ test('writes a large volume with backpressure', async () => {
   const received: Uint8Array[] = [];
   let waiting = 0;
   let most = 0;
-  const { volumes } = newNode('4', (message, reply) => {
+  const { volumes } = newNode((message, reply) => {
     if (message.t !== 'stream') {
       return;
     }
@@ -70,42 +74,37 @@ test('writes a large volume with backpressure', async () => {
       reply({ end: true });
     }
   });
-  await volumes.load('n1', 'data', inChunks(data, 700_000));
+  await writePipe(volumes.open('n1', STAGE), inChunks(data, 700_000));
   expect(Buffer.concat(received).equals(data)).toBe(true);
   expect(most).toBeLessThanOrEqual(STREAM_WINDOW_BYTES + 65_536);
 });
 
 test("reads a stream to its end, or fails with the node's error", async () => {
-  const { volumes } = newNode('4', (message, reply) => {
+  const { volumes } = newNode((message, reply) => {
     if (message.t === 'open') {
       reply({ channel: 'stdout', data: Buffer.from('["a",') });
       reply({ channel: 'stdout', data: Buffer.from('"b"]') });
-      reply(
-        message.open.kind === 'listVolumes' ? { end: true } : { error: { code: 'not_found', message: 'no' } },
-      );
+      reply(message.open.kind === 'host' ? { end: true } : { error: { code: 'not_found', message: 'no' } });
     }
   });
-  expect(await volumes.list('n1')).toEqual(['a', 'b']);
-  await expect(volumes.save('n1', 'gone').toArray()).rejects.toMatchObject({ code: 'not_found' });
+  expect(await json(readPipe(volumes.open('n1', { kind: 'host', question: { ask: 'images' } })))).toEqual([
+    'a',
+    'b',
+  ]);
+  await expect(
+    readPipe(volumes.open('n1', { kind: 'saveImage', image: 'gone' })).toArray(),
+  ).rejects.toMatchObject({ code: 'not_found' });
 });
 
 test("passes on the node's error during a write", async () => {
-  const { volumes } = newNode('4', (message, reply) => {
+  const { volumes } = newNode((message, reply) => {
     if (message.t === 'open') {
       reply({ error: { code: 'already_exists', message: 'volume data has files in it already' } });
     }
   });
-  await expect(volumes.load('n1', 'data', inChunks(randomBytes(9_000_000), 100_000))).rejects.toMatchObject({
+  await expect(
+    writePipe(volumes.open('n1', STAGE), inChunks(randomBytes(9_000_000), 100_000)),
+  ).rejects.toMatchObject({
     code: 'already_exists',
   });
-});
-
-test('names an agent that is too old for volume backups, and sends it no request', () => {
-  const { tx, volumes } = newNode('3', () => {
-    throw new Error('asked');
-  });
-  expect(() => {
-    assertVolumeBackupsSupported(tx);
-  }).toThrow(/on all nodes: upgrade worker-1, then/);
-  expect(() => volumes.save('n1', 'data')).toThrow(/Skep on worker-1 is too old for volume backups/);
 });

@@ -1,6 +1,6 @@
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { supports, type Node } from '@skep/model';
-import { isFrameRejected, newestFirst, type RetainedLogsFilter } from '@skep/wire';
+import { type Node } from '@skep/model';
+import { newestFirst, type RetainedLogsFilter } from '@skep/wire';
 
 import type { HostClient } from './host-client.ts';
 import { MergedStream } from './merged-stream.ts';
@@ -86,7 +86,7 @@ async function search(
       allFound.resolve(undefined);
     }
   };
-  const nodes = ports.view((tx) => tx.list('node')).filter((node) => supports(node, 'retainedLogs'));
+  const nodes = ports.view((tx) => tx.list('node'));
   await Promise.race([Promise.all(nodes.map(searchNode)), allFound.promise]);
   return {
     ...result,
@@ -95,20 +95,12 @@ async function search(
   };
 }
 
-/** Searches the nodes for retained logs, from any manager. A leader that predates retention finds nothing. */
+/** Searches the nodes for retained logs, from any manager. */
 export async function findRetainedLogs(
   streams: { openStream(request: StreamRequest): Promise<StreamChannel> },
   query: Omit<RetainedLogsQuery, 'kind'>,
 ): Promise<RetainedLogsResult> {
-  let channel: StreamChannel;
-  try {
-    channel = await streams.openStream({ kind: 'findRetainedLogs', ...query });
-  } catch (error) {
-    if (isFrameRejected(error)) {
-      return { type: 'retainedLogs', tasks: [], total: 0, missing: [] };
-    }
-    throw error;
-  }
+  const channel = await streams.openStream({ kind: 'findRetainedLogs', ...query });
   return new Promise((resolve, reject) => {
     channel.onItem((item) => {
       if (item.type === 'retainedLogs') {

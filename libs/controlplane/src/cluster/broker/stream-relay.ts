@@ -12,7 +12,7 @@ import type { StreamChannel, StreamInput, StreamItem, StreamRequest } from './st
  */
 const TERMINAL_BACKLOG_BYTES = 16 * 1024 * 1024;
 
-/** How long a slow follower may take to read the end of a stream. Followers before 0.3.0 never close a stream themselves. */
+/** How long a slow follower may take to read the end of a stream. */
 const LINGER_MS = 3600_000;
 
 const sendMessage = (channel: Channel, message: StreamServerMessage): boolean =>

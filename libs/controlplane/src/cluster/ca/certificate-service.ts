@@ -1,6 +1,7 @@
 import { SwarmError, defined, hostOf, parseIp, type Clock } from '@skep/kernel';
 import {
   DEFAULT_NODE_CERT_EXPIRY_NS,
+  SESSION_LEVEL_MIN,
   isEncryptedNetwork,
   type Cluster,
   type Node,
@@ -11,7 +12,13 @@ import { trustedRootsOf } from '@skep/orchestrator/control/ca-rotation';
 import { encryptionProblemsOf } from '@skep/orchestrator/control/network-links';
 import { assertCanBecomeManager } from '@skep/orchestrator/upgrade/cluster-version';
 import type { ReadTx } from '@skep/store';
-import { digestOfToken, type ManagerAddress, type RpcRequest, type RpcResponse } from '@skep/wire';
+import {
+  UNSUPPORTED_AGENT,
+  digestOfToken,
+  type ManagerAddress,
+  type RpcRequest,
+  type RpcResponse,
+} from '@skep/wire';
 import type { Logger } from 'pino';
 import { reachableAddresses } from './address-check.ts';
 
@@ -77,7 +84,7 @@ export class CertificateService {
     { token, check, dataPathAddr }: RpcRequest<'joinInfo'>,
     observedAddr: string,
   ): Promise<RpcResponse<'joinInfo'>> {
-    const { joinTokens, dataPathPort, strictNodeAddresses: isStrict = false } = this.#cluster();
+    const { joinTokens, dataPathPort, strictNodeAddresses: isStrict } = this.#cluster();
     digestOfToken(token);
     const role = roleOfToken(token, joinTokens);
     if (dataPathAddr !== undefined) {
@@ -110,6 +117,10 @@ export class CertificateService {
     const token = request.token ?? '';
     digestOfToken(token);
     const role = roleOfToken(token, cluster.joinTokens);
+    if ((reportedLevel(channel) ?? 0) < SESSION_LEVEL_MIN) {
+      // An agent stops trying other managers on this code.
+      throw new SwarmError('invalid_argument', UNSUPPORTED_AGENT);
+    }
     const nodeId = this.#ports.newId();
     const issued = await this.#issue(cluster, request, { nodeId, role }, [remoteAddress]);
     const availability = request.availability ?? 'active';

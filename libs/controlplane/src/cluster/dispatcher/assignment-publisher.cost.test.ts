@@ -1,4 +1,4 @@
-import { levelOf, type Task, type TaskState } from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_MIN, type Task, type TaskState } from '@skep/model';
 import { countReads } from '@skep/store/testing';
 import { expect, test } from 'vitest';
 
@@ -135,6 +135,7 @@ test.each([3, 30])('a new leader does not resend %i routes and their tasks', (se
   expect(resumed.held).toEqual(held);
   expect(resumed.updates.flatMap(({ changes }) => changes.map(({ kind }) => kind))).toEqual([
     'logSettings',
+    'portSettings',
     'network',
     'proxy',
   ]);
@@ -151,11 +152,11 @@ test('a new leader indexes many tasks in steps, and sends nothing until it has i
   expect(resumed.held).toEqual(held);
 });
 
-test('an older agent gets everything again', () => {
+test('an upgraded agent gets everything again, because it holds the feed in another form', () => {
   const fleet = new Fleet({});
-  const first = fleet.connect('n2', levelOf('retainedAssignments') - 1);
+  const first = fleet.connect('n2', SESSION_LEVEL_MIN);
   fleet.pass(10);
-  const second = fleet.reconnect(first);
+  const second = fleet.reconnect(first, SESSION_LEVEL);
   fleet.pass(10);
   expect(second.updates.map(({ mode, retained }) => [mode, retained])).toEqual([['complete', undefined]]);
 });

@@ -1,7 +1,13 @@
 import { decodeCbor } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, levelOf, SESSION_LEVEL } from '@skep/model';
+import { SESSION_LEVEL_LABEL, SESSION_LEVEL_MIN, SESSION_LEVEL } from '@skep/model';
 import type { WriteTx } from '@skep/store';
-import { SESSION_PROTOCOL_VERSION, encodeFrame, type AgentMessage, type ManagerMessage } from '@skep/wire';
+import {
+  ManagerMessage,
+  SESSION_PROTOCOL_VERSION,
+  decodeFrame,
+  encodeFrame,
+  type AgentMessage,
+} from '@skep/wire';
 import { describe, expect, test } from 'vitest';
 
 import type { UpdateContext, UpdateResult } from '../../consensus/state/state-access.ts';
@@ -64,7 +70,11 @@ class Leader {
 }
 
 /** Connects an agent that sends its hello, and collects the messages to it in `received`. */
-function sendHello(leader: Leader, level = 0, received: ManagerMessage[] = []): { isOpen: boolean } {
+function sendHello(
+  leader: Leader,
+  level = SESSION_LEVEL,
+  received: ManagerMessage[] = [],
+): { isOpen: boolean } {
   return connect(
     leader,
     { t: 'hello', v: SESSION_PROTOCOL_VERSION, description: descriptionOf(level) },
@@ -94,7 +104,9 @@ function connect(
     },
     pause: () => undefined,
     resume: () => undefined,
-    close: () => undefined,
+    close: () => {
+      channel.isOpen = false;
+    },
     onClose: () => undefined,
   } satisfies Channel;
   dispatcher.accept(channel);
@@ -182,21 +194,31 @@ describe('after an election', () => {
   });
 });
 
-test.each([
-  // An older agent would reject a welcome message with an unknown field.
-  [levelOf('resumableExec') - 1, undefined],
-  [levelOf('resumableExec'), SESSION_LEVEL],
-])('an agent of level %i receives manager level %s in the welcome message', async (level, managerLevel) => {
+test.each([SESSION_LEVEL_MIN, SESSION_LEVEL])(
+  'an agent of level %i learns the level of the leader',
+  async (level) => {
+    const leader = new Leader();
+    const received: ManagerMessage[] = [];
+    sendHello(leader, level, received);
+    await leader.resolveUpdates();
+    const [welcome] = received;
+    expect(welcome?.t === 'welcome' && welcome.level).toBe(SESSION_LEVEL);
+  },
+);
+
+test('an agent below the minimum level gets no session, and an error that names the upgrade step', async () => {
   const leader = new Leader();
   const received: ManagerMessage[] = [];
-  sendHello(leader, level, received);
+  const channel = sendHello(leader, SESSION_LEVEL_MIN - 1, received);
   await leader.resolveUpdates();
-  const [welcome] = received;
-  expect(welcome?.t === 'welcome' && welcome.level).toBe(managerLevel);
+  expect([channel.isOpen, leader.dispatcher.connectedNodeIds(), received.length]).toEqual([false, [], 1]);
+  expect(() => decodeFrame(ManagerMessage, encodeFrame(received[0]))).toThrow(
+    'stop Skep on this node, install the new version and start it',
+  );
 });
 
 test('the error for a stream to a node without a session names the node', () => {
-  expect(() => new Leader().dispatcher.openStream('n1', { kind: 'listVolumes' })).toThrow(
+  expect(() => new Leader().dispatcher.openStream('n1', { kind: 'loadImage' })).toThrow(
     'node worker-1 is not connected',
   );
 });

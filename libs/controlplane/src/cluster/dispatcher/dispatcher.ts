@@ -23,6 +23,7 @@ import { readAgentFrame } from './agent-frame.ts';
 import { AssignmentPublisher } from './assignment-publisher.ts';
 import { CloneGuard } from './nodes/clone-guard.ts';
 import { storeDataPath } from './nodes/data-path.ts';
+import { LevelGuard } from './nodes/level-guard.ts';
 import { ConditionReports } from './nodes/node-conditions.ts';
 import { NodeMonitor } from './nodes/node-monitor.ts';
 import { recordExecEnd, storeDescription } from './nodes/node-records.ts';
@@ -65,6 +66,7 @@ export class Dispatcher {
   readonly #batcher: StatusBatcher;
   readonly #usage: UsageCache;
   readonly #conditions: ConditionReports;
+  readonly #levels: LevelGuard;
   readonly #timers: Timers;
   readonly #handshakes: TimeSlicedQueue;
   /** The image inventories that nodes have reported. Empty on a follower. */
@@ -100,6 +102,7 @@ export class Dispatcher {
       of: (nodeId) => this.#sessions.get(nodeId),
       keepAlive: (nodeId) => this.#monitor.liveness.heartbeat(nodeId, ports.clock.monotonicMs()),
     });
+    this.#levels = new LevelGuard(ports);
     this.#conditions = new ConditionReports(ports);
     this.#batcher = new StatusBatcher((reports) => this.#commitReports(reports), {
       timers: this.#timers,
@@ -136,7 +139,7 @@ export class Dispatcher {
       this.clones.start(tx.list('node'));
       this.#monitor.start(tx);
       for (const node of tx.list('node').filter(({ status }) => status.state === 'ready')) {
-        this.images.expect(node.id, sessionLevelOf(node.description), nowMs);
+        this.images.expect(node.id, nowMs);
       }
     });
   }
@@ -221,8 +224,11 @@ export class Dispatcher {
         channel.send(encodeFrame(leaderReply('leader', this.#ports.managers(), this.#ports.leaderAddr())));
       } else if (message?.t === 'hello') {
         isRegistering = true;
+        if (this.#isLeading && this.#levels.rejects(channel, peer.nodeId, message)) {
+          return;
+        }
         const register = (): Promise<AgentSession | undefined> => this.#handleHello(channel, message, peer);
-        const applicant = { channel, nodeId: peer.nodeId, level: sessionLevelOf(message.description) };
+        const applicant = { channel, nodeId: peer.nodeId };
         void (this.#isLeading ? this.clones.admit(applicant, register) : register()).then((result) => {
           session = result;
         });
@@ -330,7 +336,7 @@ export class Dispatcher {
       ...result,
     });
     this.#sessions.set(peer.nodeId, session);
-    this.images.expect(peer.nodeId, result.level, this.#ports.clock.monotonicMs());
+    this.images.expect(peer.nodeId, this.#ports.clock.monotonicMs());
     this.#ports.view((tx) => {
       sendWelcome(tx, session, this.#ports.managers());
       this.#assignments.sendComplete(session);

@@ -1,4 +1,4 @@
-import { sessionSupports, SESSION_LEVEL } from '@skep/model';
+import { SESSION_LEVEL } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import { SESSION_PROTOCOL_VERSION, type ManagerAddress, type ManagerMessage } from '@skep/wire';
 
@@ -18,7 +18,7 @@ export function sendWelcome(tx: ReadTx, session: AgentSession, managers: readonl
     managers: [...managers],
     dataPathPort: cluster?.dataPathPort ?? 4789,
     cluster: { id: cluster?.id ?? '', name: cluster?.spec.name ?? 'default' },
-    ...(sessionSupports(session.level, 'welcomeLevel') ? { level: SESSION_LEVEL } : {}),
+    level: SESSION_LEVEL,
   });
 }
 

@@ -1,5 +1,4 @@
 import { Listeners } from '@skep/kernel';
-import { sessionSupports } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import { type ImageReport, type NodeImage } from '@skep/wire';
 
@@ -32,11 +31,9 @@ export class ImageIndex {
   /** Emits the ID of each node that has reported its images. */
   readonly onReport = new Listeners<string>();
 
-  /** Expects a report from a node that has a session or will open one. Older agents never report. */
-  expect(nodeId: string, level: number, nowMs: number): void {
-    if (!sessionSupports(level, 'imageSharing')) {
-      this.forget(nodeId);
-    } else if (!this.#inventories.has(nodeId)) {
+  /** Expects a report from a node that has a session or will open one. */
+  expect(nodeId: string, nowMs: number): void {
+    if (!this.#inventories.has(nodeId)) {
       this.#awaited.set(nodeId, nowMs + REPORT_TIMEOUT_MS);
     }
   }

@@ -1,13 +1,6 @@
 import { sleep } from '@skep/io/timers';
 import type { Clock } from '@skep/kernel';
-import {
-  imageRepositoryOf,
-  pinnedDigestOf,
-  supports,
-  taggedNameOf,
-  type Service,
-  type ServiceSpec,
-} from '@skep/model';
+import { imageRepositoryOf, pinnedDigestOf, taggedNameOf, type Service, type ServiceSpec } from '@skep/model';
 import { imageDigestOf, nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
@@ -59,13 +52,12 @@ export class ImageResolver {
 
   /**
    * Pins an image that exists only on nodes to its digest, so that all tasks run the same image even after a rebuild.
-   * The reference is unchanged if a registry has it, if no node has it, or if an older agent could not find it by
-   * digest. `before` is the service's current image.
+   * The reference is unchanged if a registry has it, or if no node has it. `before` is the service's current image.
    * @throws SwarmError `failed_precondition` with the reason `image.ambiguous`.
    */
   pinned(tx: ReadTx, image: string, before?: string): string {
     const name = parseImageName(image);
-    if (name.digest !== undefined || hasOldAgents(tx)) {
+    if (name.digest !== undefined) {
       return image;
     }
     const copies = readyCopies(tx, this.#ports.index, name);
@@ -73,7 +65,7 @@ export class ImageResolver {
       return this.#isOnlyUntagged(tx, name, before) ? before : image;
     }
     if (before === image && resolveTag(name, copies).is === 'several') {
-      // The service predates pinning, and its nodes already run different images.
+      // The service is not pinned, and its nodes already run different images.
       return image;
     }
     const manifest = manifestToPin(name, copies, (id) => nodeTitle(tx, id));
@@ -172,11 +164,3 @@ export class ImageResolver {
     return copies.length > 0 && copies.every(({ image }) => image.digests.length === 0);
   }
 }
-
-const hasOldAgents = (tx: ReadTx): boolean =>
-  tx
-    .list('node')
-    .some(
-      ({ status, description }) =>
-        status.state !== 'down' && description !== undefined && !supports({ description }, 'imageSharing'),
-    );

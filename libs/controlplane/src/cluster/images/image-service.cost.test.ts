@@ -61,10 +61,10 @@ test.each([
   },
 );
 
-test('an older agent neither gets a relay nor becomes one', () => {
+test('a node that cannot relay neither gets a relay nor becomes one', () => {
   const leader = new Leader();
-  const older = { canRelay: undefined };
-  expect([leader.pull(older), leader.pull(), leader.pull(older), leader.pull()]).toEqual([
+  const direct = { canRelay: undefined };
+  expect([leader.pull(direct), leader.pull(), leader.pull(direct), leader.pull()]).toEqual([
     'n0',
     'n0',
     'n0',

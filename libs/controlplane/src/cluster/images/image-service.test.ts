@@ -1,4 +1,3 @@
-import { levelOf } from '@skep/model';
 import type { NodeImage, RpcRequest, RpcResponse } from '@skep/wire';
 import { beforeEach, expect, test } from 'vitest';
 
@@ -85,7 +84,7 @@ test('lists nodes that are still downloading after the node that has the image',
 });
 
 test('reports an image as gone only after all nodes have reported, and ignores nodes that are down', () => {
-  index.expect('n2', levelOf('imageSharing'), nowMs);
+  index.expect('n2', nowMs);
   const search = { hasRegistryFailed: true };
   expect(find(connectionOf('n1'), 'app', search)).toMatchObject({ t: 'wait' });
   has('n2', anImage('a'));
@@ -95,7 +94,7 @@ test('reports an image as gone only after all nodes have reported, and ignores n
 });
 
 test("stops waiting for a node's report after the timeout", () => {
-  index.expect('n2', levelOf('imageSharing'), nowMs);
+  index.expect('n2', nowMs);
   expect(service.resolve({ image: 'app' }, 'n1')).toMatchObject({ t: 'wait' });
   nowMs += 10_000;
   expect(service.resolve({ image: 'app' }, 'n1')).toEqual({ t: 'named' });

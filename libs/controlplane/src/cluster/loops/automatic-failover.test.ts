@@ -5,7 +5,6 @@ import {
   MANAGER_LEVEL,
   SESSION_LEVEL,
   SESSION_LEVEL_LABEL,
-  levelOf,
   sidecarNetwork,
   type ServiceSpec,
 } from '@skep/model';
@@ -19,13 +18,13 @@ import { aSpec } from './testing/mini-cluster.ts';
 const AUTOMATIC = { labels: { [FAILOVER_LABEL]: 'automatic' } };
 const container = { image: 'good:1' };
 
-/** Three drained managers, the current workers `n4` and `n5`, and `n6`, which is too old for leases. */
+/** Three drained managers, and the workers `n4` and `n5`. */
 function newCluster() {
-  const cluster = setUp(6);
+  const cluster = setUp(5);
   for (const [index, node] of cluster.view.list('node').entries()) {
     const engine = {
       version: '1',
-      labels: { [SESSION_LEVEL_LABEL]: String(index === 5 ? levelOf('taskLeases') - 1 : SESSION_LEVEL) },
+      labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) },
     };
     const manager = {
       raftId: index + 1,
@@ -75,13 +74,13 @@ test('only a service that gains the label needs three managers', () => {
   cluster.run((tx) => updateService(tx, { service: id, spec: aSpec('db', 2, AUTOMATIC) }));
 });
 
-test('tasks with a lease avoid older nodes, and their sidecars have one too', () => {
+test('the sidecars of tasks with a lease have one too', () => {
   const cluster = newCluster();
   deploy(cluster, aSpec('db', 4, AUTOMATIC));
   deploy(cluster, aSpec('agent', 4, { task: { container, networks: [{ target: sidecarNetwork('db') }] } }));
   cluster.pass(10_000);
   const tasks = cluster.view.list('task');
-  expect(tasks.filter(({ isLeased, nodeId = 'n6' }) => isLeased === true && nodeId !== 'n6')).toHaveLength(8);
+  expect(tasks.filter(({ isLeased, nodeId }) => isLeased === true && nodeId !== undefined)).toHaveLength(8);
 });
 
 test('a sidecar that has outlived its target is replaced only when its lease has expired', () => {

@@ -301,13 +301,6 @@ describe('a node that returns', () => {
     expect([run.serving(), run.all().filter(isLostTask)]).toEqual([[replacementId], []]);
   });
 
-  test('gets its task back without a report, if its agent reports only changes', () => {
-    const run = start();
-    run.lose();
-    reviveWithoutReport(run, 9);
-    expect(run.serving()).toEqual([run.taskId]);
-  });
-
   test('leaves the replacement alone after a reboot', () => {
     const { lose, revive, serving, all } = start();
     lose();
@@ -385,16 +378,6 @@ describe('a node that returns', () => {
     revive();
     expect(containers()).toEqual(replacements);
   });
-});
-
-test('no task stays lost once an older manager is a member', () => {
-  const { lose, all, cluster } = start();
-  lose();
-  expect(all().filter(isLostTask)).toHaveLength(1);
-  const manager = { raftId: 1, addr: '', reachability: 'reachable', isLeader: false, level: 7 } as const;
-  cluster.run((tx) => tx.patch('node', 'n3', { manager }));
-  cluster.pass(1000);
-  expect(all().filter(({ lostAtMs }) => lostAtMs !== undefined)).toEqual([]);
 });
 
 test.each([{ state: 'disconnected' }, { state: 'down', isHeld: true }] as const)(

@@ -4,7 +4,7 @@ import {
   SESSION_LEVEL_LABEL,
   START_AFTER_LABEL,
   isTerminalState,
-  levelOf,
+  SESSION_LEVEL,
   type ServiceSpec,
   type Task,
   type Service,
@@ -47,11 +47,11 @@ function resolveTag(tx: WriteTx, { id, spec }: Service): void {
   );
 }
 
-function start(first = release('v1', ['a']), level = levelOf('preStart')) {
+function start(first = release('v1', ['a'])) {
   const cluster = setUp();
   const view = () => cluster.store.view();
   for (const { id, description } of view().list('node')) {
-    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(level) } };
+    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
     cluster.run((tx) => tx.patch('node', id, { description: { ...description!, engine } }));
   }
   cluster.images
@@ -334,15 +334,6 @@ test.each([false, true])(
     expect([ran(), serving()]).toEqual(['a endless endless', 'v2 v2']);
   },
 );
-
-test('no step is sent to an older agent', () => {
-  const { update, ran, serving, service } = start(undefined, levelOf('preStart') - 1);
-  expect(service().preStart?.message).toContain('has not started');
-  update(
-    aSpec('web', 2, { task: { container: { image: 'v2', hooks: { preStart: [{ perReplica: true }] } } } }),
-  );
-  expect([ran(), serving()]).toEqual(['', '']);
-});
 
 test.each([
   [[{ perReplica: true }, {}], 'step 2 runs once, before any replica'],

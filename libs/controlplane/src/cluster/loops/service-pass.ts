@@ -15,8 +15,6 @@ import {
   settleHandover,
   syncDefaultOrder,
   applyTaskPlan,
-  canDeferFailover,
-  canStoreRolloutState,
   planLostTasks,
   startGate,
   evictionOf,
@@ -232,7 +230,6 @@ export function runSlotPass(
 }
 
 function inputOf(tx: WriteTx, service: Service, context: ServiceContext): Omit<ReconcileInput, 'tasks'> {
-  let canKeepLost: boolean | undefined;
   let isAwaited: boolean | undefined;
   const hasSidecars = tx.sidecarsOf(service.spec.name).length > 0;
   return {
@@ -240,8 +237,6 @@ function inputOf(tx: WriteTx, service: Service, context: ServiceContext): Omit<R
     eviction: (task) =>
       evictionOf(context.volumes, service, task) ??
       (hasSidecars ? sidecarEvictionOf(context.volumes, task) : undefined),
-    canOverlap: () => canStoreRolloutState(tx),
-    canKeepLost: () => (canKeepLost ??= canDeferFailover(tx)),
     isAwaited: () => (isAwaited ??= isMigration(tx, service)),
     isOnlyAddressWaiter: () =>
       [...context.work.waiting]

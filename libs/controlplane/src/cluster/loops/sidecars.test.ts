@@ -21,15 +21,11 @@ const sidecar = (task: Partial<TaskSpec> = {}, name = 'app'): ServiceSpec =>
   aSpec(name, 1, { task: { container, networks: [{ target: 'service:vpn' }], ...task } });
 
 /** Deploys a target and its sidecar on three nodes with four CPUs each. */
-function start(
-  target = aSpec('vpn', 2),
-  task: Partial<TaskSpec> = {},
-  { level = SESSION_LEVEL, createMax = 100 } = {},
-) {
+function start(target = aSpec('vpn', 2), task: Partial<TaskSpec> = {}, { createMax = 100 } = {}) {
   const cluster = new MiniCluster(1, { createMax });
   for (const id of ['n1', 'n2', 'n3']) {
     cluster.addNode(id);
-    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(level) } };
+    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
     cluster.run((tx) =>
       tx.patch('node', id, { description: { ...tx.get('node', id)!.description!, engine } }),
     );
@@ -92,22 +88,6 @@ test('reservations add up, and a stop-first update reuses them', () => {
   cluster.run((tx) => scaleService(tx, { ...VPN, replicas: 4 }));
   expectPairs(3);
   expect([reasons(vpn)[3], reasons(app)[3]]).toEqual(['sched.resources', 'sched.target']);
-});
-
-test('older agents get neither task', () => {
-  const { vpn, reasons } = start(aSpec('vpn', 1), {}, { level: 9 });
-  expect(reasons(vpn)).toEqual(['sched.sidecar']);
-});
-
-test('an older manager prevents a new sidecar', () => {
-  const { cluster } = start();
-  cluster.patchNode('n1', { role: 'manager' });
-  cluster.run((tx) =>
-    tx.patch('node', 'n1', {
-      manager: { raftId: 1, addr: '10.1.0.1:2377', level: 7, reachability: 'reachable', isLeader: false },
-    }),
-  );
-  expect(() => deploy(cluster, sidecar({}, 'new'))).toThrow(/sidecars.*n1|n1.*sidecars/);
 });
 
 test('the volume of a sidecar binds its target, and prevents an overlap', () => {

@@ -1,7 +1,5 @@
 import { describe, expect, test } from 'vitest';
 
-import { MANAGER_LEVEL } from '@skep/model';
-import { hasFutureTimes } from '@skep/orchestrator';
 import { removeService, restartService } from '@skep/orchestrator/control/service';
 
 import { deploy, setUp } from './testing/cluster-helpers.ts';
@@ -82,16 +80,4 @@ describe.each([
     cluster.pass(120_000);
     expect(cluster.store.view().list('service')).toEqual([]);
   });
-});
-
-test('the repair waits until all managers can apply it', () => {
-  const { cluster } = deployAhead();
-  const manager = { raftId: 1, addr: '', reachability: 'reachable', isLeader: false } as const;
-  cluster.run((tx) => tx.patch('node', 'n1', { manager: { ...manager, level: 7 } }));
-  cluster.jumpClock(-AHEAD_MS);
-  cluster.pass(120_000);
-  expect(hasFutureTimes(cluster.store.view(), cluster.nowMs)).toBe(true);
-  cluster.run((tx) => tx.patch('node', 'n1', { manager: { ...manager, level: MANAGER_LEVEL } }));
-  cluster.pass(100);
-  expect(hasFutureTimes(cluster.store.view(), cluster.nowMs)).toBe(false);
 });

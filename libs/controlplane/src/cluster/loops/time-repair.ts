@@ -1,5 +1,5 @@
 import { isFromFuture } from '@skep/kernel';
-import { canRepairTimes, hasFutureTimes, repairFutureTimes } from '@skep/orchestrator';
+import { hasFutureTimes, repairFutureTimes } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 /** Decides when the leader searches the state for times from the future: once per term, and after its clock is set back. */
@@ -11,9 +11,6 @@ export class TimeRepair {
   isDue(tx: ReadTx, nowMs: number): boolean {
     if (!isFromFuture(this.#latestMs, nowMs)) {
       this.#latestMs = Math.max(this.#latestMs, nowMs);
-      return false;
-    }
-    if (!canRepairTimes(tx)) {
       return false;
     }
     if (hasFutureTimes(tx, nowMs)) {

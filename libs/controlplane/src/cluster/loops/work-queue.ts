@@ -332,12 +332,6 @@ export class WorkQueue {
     change: { readonly before: Node | undefined; readonly after: Node | undefined },
   ): void {
     this.nodes.syncNode(id, change.after);
-    // An older manager ends the wait of all lost tasks.
-    if (change.before?.manager?.level !== change.after?.manager?.level) {
-      tx.list('node')
-        .filter(({ status }) => status.state !== 'ready')
-        .forEach((node) => this.addNodeTasks(tx, node.id));
-    }
     if (!affectsPlacement(change.before, change.after)) {
       return;
     }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL_LABEL, levelOf, type Node } from '@skep/model';
+import { type Node } from '@skep/model';
 
 import { assertCanBuild, chooseBuildNode } from './build-node.ts';
 
@@ -8,22 +8,15 @@ interface Traits extends Partial<Node['spec']> {
   readonly cpus?: number;
   readonly architecture?: string;
   readonly state?: Node['status']['state'];
-  readonly level?: number;
 }
 
 function nodeOf(id: string, traits: Traits = {}): Node {
-  const {
-    cpus = 2,
-    architecture = 'x86_64',
-    state = 'ready',
-    level = levelOf('clusterBuilds'),
-    ...spec
-  } = traits;
+  const { cpus = 2, architecture = 'x86_64', state = 'ready', ...spec } = traits;
   const description: Node['description'] = {
     hostname: id,
     platform: { os: 'linux', architecture },
     resources: { nanoCpus: cpus * 1e9, memoryBytes: 0 },
-    engine: { version: '', labels: { [SESSION_LEVEL_LABEL]: String(level) } },
+    engine: { version: '' },
   };
   return {
     id,
@@ -41,7 +34,6 @@ test.each<[string, Traits, Traits]>([
   ['has the label, even if it is drained', { cpus: 8 }, { labels, availability: 'drain' }],
   ['is active', { availability: 'pause' }, {}],
   ['is ready', { state: 'down' }, {}],
-  ['is new enough', { level: 8 }, {}],
   ['has the requested platform', { cpus: 8 }, { architecture: 'aarch64' }],
 ])('prefers the node that %s', (_name, a, b) => {
   expect(chooseBuildNode([nodeOf('a', a), nodeOf('b', b)], 'linux/arm64').id).toBe('b');
@@ -57,6 +49,6 @@ test('does not fall back to other nodes while the labelled one is down', () => {
   );
 });
 
-test('rejects a node of a released version', () => {
-  expect(() => assertCanBuild(nodeOf('a', { level: 8 }))).toThrow('Skep on node a is too old');
+test('rejects a node that is down', () => {
+  expect(() => assertCanBuild(nodeOf('a', { state: 'down' }))).toThrow('node a is down');
 });

@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { supports, type Node } from '@skep/model';
+import { type Node } from '@skep/model';
 import { settingValue } from '@skep/model/settings';
 
 import { platformName } from '../../cluster/images/tag-resolution.ts';
@@ -43,7 +43,7 @@ export function chooseBuildNode(nodes: readonly Node[], platform?: string): Node
   return chosen;
 }
 
-/** An older agent would end its session on the request. @throws SwarmError `failed_precondition`. */
+/** @throws SwarmError `failed_precondition`. */
 export function assertCanBuild(node: Node): void {
   const obstacle = obstacleOf(node);
   if (obstacle !== undefined) {
@@ -52,12 +52,7 @@ export function assertCanBuild(node: Node): void {
 }
 
 function obstacleOf(node: Node): string | undefined {
-  if (node.status.state !== 'ready') {
-    return `node ${nameOf(node)} is ${node.status.state}`;
-  }
-  return supports(node, 'clusterBuilds')
-    ? undefined
-    : `Skep on node ${nameOf(node)} is too old for builds through a manager and needs an upgrade`;
+  return node.status.state === 'ready' ? undefined : `node ${nameOf(node)} is ${node.status.state}`;
 }
 
 function nodeError(reason: string): SwarmError {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Node, type ProjectQuota } from '@skep/model';
+import { type Node, type ProjectQuota } from '@skep/model';
 
 import { admitBuild } from './build-quota.ts';
 
-const nodeOf = (id: string, level = SESSION_LEVEL): Node => ({
+const nodeOf = (id: string): Node => ({
   ...{ id, version: 1, createdAtMs: 0, updatedAtMs: 0 },
   spec: { role: 'worker', availability: 'active' },
   status: { state: 'ready', addr: '' },
@@ -12,10 +12,10 @@ const nodeOf = (id: string, level = SESSION_LEVEL): Node => ({
     hostname: id,
     platform: { os: 'linux', architecture: 'x86_64' },
     resources: { nanoCpus: 1e9, memoryBytes: 1e9 },
-    engine: { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(level) } },
+    engine: { version: '1' },
   },
 });
-const nodes = [nodeOf('a'), nodeOf('b'), nodeOf('old', 9)];
+const nodes = [nodeOf('a'), nodeOf('b')];
 
 const admit = (quota: ProjectQuota, node?: Node, timeoutMs?: number): ReturnType<typeof admitBuild> =>
   admitBuild({ project: 'team', quota, nodes, node, timeoutMs, platform: undefined });
@@ -40,7 +40,6 @@ test.each<[string, Parameters<typeof admit>]>([
   ['only images from registries', [{ signingKeys: ['key'] }]],
   ['set at most 5s', [{ builds: { timeoutMs: 5000 } }, undefined, 6000]],
   ['may build only on', [{ nodeConstraints: ['node.id==b'] }, nodes[0]]],
-  ['too old', [{ builds: { memoryBytes: 1e8 } }, nodes[2]]],
 ])('a build is rejected with "%s"', (message, request) => {
   expect(() => admit(...request)).toThrow(message);
 });

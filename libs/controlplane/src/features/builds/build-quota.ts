@@ -1,9 +1,9 @@
 import { SwarmError, defined, formatDurationMs } from '@skep/kernel';
-import { BUILD_TIMEOUT_MS, LOCAL_IMAGES, supports, type Node, type ProjectQuota } from '@skep/model';
+import { BUILD_TIMEOUT_MS, LOCAL_IMAGES, type Node, type ProjectQuota } from '@skep/model';
 import { QUOTA_REASON, isProjectNode } from '@skep/orchestrator/control/quota';
 import type { BuildRestrictions } from '@skep/wire';
 
-import { chooseBuildNode, isBuilder, nameOf } from './build-node.ts';
+import { chooseBuildNode, isBuilder } from './build-node.ts';
 
 interface BuildToAdmit {
   readonly project: string;
@@ -66,11 +66,6 @@ export function admitBuild({ project, quota = {}, nodes, ...request }: BuildToAd
   const node = request.node ?? chooseBuildNode(allowed, request.platform);
   if (Object.keys(limits).length === 0) {
     return { node, timeoutMs, limits: undefined };
-  }
-  if (!supports(node, 'buildLimits')) {
-    throw rejection(
-      `Skep on ${nameOf(node)} is too old to enforce the build limits of project ${project}; upgrade that node`,
-    );
   }
   return { node, timeoutMs, limits: defined({ project, ...limits }) };
 }

@@ -1,5 +1,5 @@
 import { errorMessage, isDeepEqual } from '@skep/kernel';
-import { CERTIFICATE_CONFIG_ID, type Certificate, type CertificateConfig } from '@skep/model';
+import { type Certificate, type CertificateConfig } from '@skep/model';
 import {
   afterIssuance,
   applyCertificateChanges,
@@ -42,7 +42,6 @@ export class CertificateController implements Controller {
   readonly #subscription: Subscription;
   /** By certificate ID. An aborted attempt stays until it has ended, so a host never has two. */
   readonly #attempts = new Map<string, RunningAttempt>();
-  #isRewriteDue = false;
 
   constructor(ports: CertificatePorts, term: Term) {
     this.#ports = ports;
@@ -54,7 +53,6 @@ export class CertificateController implements Controller {
 
   async reconcile(): Promise<number | undefined> {
     const { clock } = this.#ports;
-    await this.#rewriteIfDue();
     const plan = this.#ports.view((tx) => planCertificates(tx, clock.nowMs()));
     this.#abortOutdated(plan);
     if (this.#applicable(plan).length > 0) {
@@ -89,36 +87,11 @@ export class CertificateController implements Controller {
         return;
       }
       const events = result.type === 'entries' ? result.entries.flatMap((entry) => entry.events) : undefined;
-      this.#isRewriteDue ||= events?.some(isManagerUpgrade) ?? true;
       if (events?.some(affectsCertificates) ?? true) {
         this.#term.wake();
       }
     }
   };
-
-  /** A manager that ran an earlier version has skipped these objects. Writing them again restores them there. */
-  async #rewriteIfDue(): Promise<void> {
-    if (!this.#isRewriteDue) {
-      return;
-    }
-    this.#isRewriteDue = false;
-    const rewrite = (kind: 'certificate' | 'certificateConfig', ids: readonly string[]): Promise<void> =>
-      this.#write((tx) =>
-        ids.flatMap((id) => tx.get(kind, id) ?? []).forEach((each) => tx.update(kind, each)),
-      );
-    try {
-      if (this.#ports.view((tx) => tx.count('certificateConfig')) > 0) {
-        await rewrite('certificateConfig', [CERTIFICATE_CONFIG_ID]);
-      }
-      const ids = this.#ports.view((tx) => tx.list('certificate').map(({ id }) => id));
-      while (ids.length > 0) {
-        await rewrite('certificate', ids.splice(0, BATCH_MAX));
-      }
-    } catch (error) {
-      this.#isRewriteDue = true;
-      throw error;
-    }
-  }
 
   /** Aborts attempts whose certificate is removed, or whose issuer or settings change. */
   #abortOutdated({ changes }: CertificatePlan): void {
@@ -225,20 +198,12 @@ function endsAttempt(change: CertificateChange): boolean {
   return change.op !== 'patch' || 'order' in change.fields;
 }
 
-function isManagerUpgrade(event: StoreEvent): boolean {
-  return event.kind === 'node' && (event.new?.manager?.level ?? 0) > (event.old?.manager?.level ?? 0);
-}
-
 function affectsCertificates(event: StoreEvent): boolean {
   if (event.kind === 'service') {
     const [before, after] = [event.old, event.new].map((service) =>
       service === undefined ? [] : [servedRoutesOf(service), service.handover],
     );
     return !isDeepEqual(before, after);
-  }
-  if (event.kind === 'node') {
-    // The version gate opens when the last old manager is upgraded or leaves.
-    return isManagerUpgrade(event) || (event.old?.manager !== undefined && event.new?.manager === undefined);
   }
   return event.kind === 'cluster' || event.kind === 'certificate' || event.kind === 'certificateConfig';
 }

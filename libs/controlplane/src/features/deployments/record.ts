@@ -11,7 +11,6 @@ import {
   type Service,
   type Stack,
 } from '@skep/model';
-import { canRecordDeployments } from '@skep/orchestrator';
 import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
 import type { NewObject, WriteTx } from '@skep/store';
 
@@ -27,18 +26,8 @@ export interface Origin extends Pick<Deployment, 'id' | 'trigger' | 'commit' | '
 
 type Content = Pick<Deployment, 'kind' | 'name'> & Partial<Deployment>;
 
-/**
- * Stores a deployment as the newest of its stack or service. Returns its ID, or undefined while a manager is too old
- * to continue it.
- */
-export function putDeployment(
-  tx: WriteTx,
-  { actor, ...origin }: Origin,
-  content: Content,
-): string | undefined {
-  if (!canRecordDeployments(tx)) {
-    return undefined;
-  }
+/** Stores a deployment as the newest of its stack or service. Returns its ID. */
+export function putDeployment(tx: WriteTx, { actor, ...origin }: Origin, content: Content): string {
   const { id, commit, message } = origin;
   const existing = tx.get('deployment', id);
   const count = content.pending?.length ?? 0;

@@ -227,7 +227,6 @@ export class GitDeployer<C extends Requester> {
     const target = { kind: 'stack', name };
     const text = `Git sync of stack ${name} failed: ${message}`;
     const attributes = { why: message };
-    // Builds require the `gitBuilds` feature, so no older manager has to store this field.
     const code = isFailedBuild(error) ? ({ code: 'build_failed' } as const) : {};
     const events = [
       { action: 'stack.gitFailed', severity: 'error', target, message: text, attributes } as const,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 import { globalTimers } from '@skep/kernel/testing';
-import { MANAGER_LEVEL, type Silence } from '@skep/model';
+import { type Silence } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
@@ -29,7 +29,6 @@ class Survivors {
   hasLeader = false;
   isReceiverDown = false;
   connected = ['m1', 'm2'];
-  level = MANAGER_LEVEL;
   silences: Silence[] = [];
   readonly received: Message[] = [];
   readonly #tx = {
@@ -39,7 +38,7 @@ class Survivors {
       silences: this.silences,
       notificationChannels: [CHANNEL, { ...CHANNEL, name: 'backups', kinds: ['backup'] }],
     }),
-    get: (_kind: string, id: string) => ({ id, spec: { name: id }, manager: { level: this.level } }),
+    get: (_kind: string, id: string) => ({ id, spec: { name: id } }),
   } as unknown as ReadTx;
 
   get log(): string[] {
@@ -124,13 +123,6 @@ test('the next survivor replaces a lost sender, with the same message ID', async
   await wait(40);
   expect(world.log).toEqual(['problem m1', 'problem m2']);
   expect(world.received[1]?.id).toBe(world.received[0]?.id);
-});
-
-test('does not leave the alert to a manager of an older version', async () => {
-  world.level = 7;
-  world.start('m2');
-  await wait(40);
-  expect(world.log).toEqual(['problem m2']);
 });
 
 test.each([

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 import { CLUSTER, silenceOf } from '@skep/health';
 import { isDeepEqual } from '@skep/kernel';
-import { supports, type NotificationChannel, type QueuedMessage } from '@skep/model';
+import { type NotificationChannel, type QueuedMessage } from '@skep/model';
 import { quorumLossReason } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
@@ -98,7 +98,7 @@ class QuorumNotifier implements Controller {
       return this.#resolve(channels);
     }
     const status = this.#ports.status();
-    const phase = isSender(tx, status) ? 'sender' : 'standby';
+    const phase = isSender(status) ? 'sender' : 'standby';
     const isDue = this.#hasLasted(phase) && phase === 'sender';
     const outage = storage.state.outage ?? { sinceMs };
     if (!isDue || outage.alert !== undefined) {
@@ -168,14 +168,11 @@ class QuorumNotifier implements Controller {
   }
 }
 
-/** The sender has the lowest node ID among the connected voters whose version sends this alert. */
-function isSender(tx: ReadTx, { nodeId: selfId, managers, isLeftBehind }: Status): boolean {
+/** The sender has the lowest node ID among the connected voters. */
+function isSender({ nodeId: selfId, managers, isLeftBehind }: Status): boolean {
   const [first] = managers
     .filter(({ isLearner }) => isLearner !== true)
-    .filter(
-      ({ nodeId, isConnected }) =>
-        nodeId === selfId || (isConnected === true && supports(tx.get('node', nodeId), 'quorumAlerts')),
-    )
+    .filter(({ nodeId, isConnected }) => nodeId === selfId || isConnected === true)
     .map(({ nodeId }) => nodeId)
     .sort();
   return first === selfId && isLeftBehind !== true;

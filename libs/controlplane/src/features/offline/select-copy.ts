@@ -43,7 +43,7 @@ export function selectCopy(copies: readonly StoredCopy[], { name, backup, node }
   return copy;
 }
 
-/** A copy by 0.2.0, or with an unreadable head, has no data ID. It counts as the data that its node had next, or last. */
+/** A copy in the tar format, or with an unreadable head, has no data ID. It counts as the data that its node had next, or last. */
 function presumedDataId({ node, backup }: StoredCopy, copies: readonly StoredCopy[]): string {
   const known = copies.filter((each) => each.node === node && each.dataId !== undefined);
   return (known.findLast((each) => each.backup > backup) ?? known[0])?.dataId ?? `node ${node}`;

@@ -9,8 +9,8 @@ import {
 } from '../backups/archive/archive-files.ts';
 import { nameSegment } from '../backups/archive/archive-names.ts';
 import { listStoredBackups } from '../backups/archive/stored-backups.ts';
-import { readTarCopy } from '../backups/archive/tar-copies.ts';
 import { openBackupFile } from '../backups/format/backup-file.ts';
+import { readTarCopy } from '../backups/migrations/tar-copies.ts';
 import { summarize, type BackupSummary, type StoredCopy } from './backup-summary.ts';
 import { selectCopy, type VolumeQuery } from './select-copy.ts';
 import { readTree, type TreeFile } from './tree-reader.ts';
@@ -86,7 +86,7 @@ export class StoredCluster {
     return { copy, warnings };
   }
 
-  /** Yields a tar archive. A copy by 0.2.0 is stored as one, and `toTar` encodes the others. */
+  /** Yields a tar archive. `toTar` encodes a copy that is not stored as one. */
   async *readVolume(
     copy: StoredCopy,
     toTar: (tree: AsyncIterable<TreeFile>) => AsyncIterable<Uint8Array>,

@@ -1,6 +1,5 @@
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import { IMAGE_RANGE_LABEL, type Service } from '@skep/model';
-import { canRedeploy } from '@skep/orchestrator';
 import { highestVersion } from '@skep/orchestrator/control/redeploy';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';
@@ -62,7 +61,7 @@ export class ImageWatchController implements Controller {
 
   async reconcile(): Promise<number> {
     const nowMs = this.#ports.clock.monotonicMs();
-    if (nowMs < this.#startMs || !this.#ports.view(canRedeploy)) {
+    if (nowMs < this.#startMs) {
       return TICK_MS;
     }
     const groups = this.#ports.view(watchGroups);

@@ -5,7 +5,6 @@ export { parseVariables } from './parse-variables.ts';
 export { toPlan } from './plan-builder.ts';
 export { withNetworkNames } from './readable-spec.ts';
 export { ServicePlanner } from './service-planner.ts';
-export { sourceMigration } from './source-migration.ts';
 export { mergeTextEdit } from './spec-merge.ts';
 export { unpackTexts } from './stack-snapshot.ts';
 export { StackDeployer, type DeployResult } from './stack-deployer.ts';

@@ -10,7 +10,6 @@ import type { FieldProblem } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError, unwrap } from '@skep/kernel';
 import type { Secret } from '@skep/model';
 import { VAULT_LABEL } from '@skep/model/vault';
-import { assertManagersSupport } from '@skep/orchestrator';
 import { projectOf } from '@skep/store';
 
 import type { ReadsState } from '../../consensus/state/state-access.ts';
@@ -112,7 +111,6 @@ class SecretResolver {
     if (plain === undefined) {
       return this.#keepEncrypted(secret, file, identities[0]?.recipient ?? '');
     }
-    this.#ports.view((tx) => assertManagersSupport(tx, 'secretSources', 'files that SOPS has encrypted'));
     if (secret.templating !== undefined) {
       // The error of a template quotes it.
       throw new SwarmError(

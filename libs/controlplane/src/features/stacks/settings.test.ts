@@ -98,13 +98,3 @@ test('a change from labels to x-skep changes no service', async () => {
 test('an error of the cluster names the line under x-skep', async () => {
   await expect(new StackCluster().request(nested('port: 80'))).rejects.toThrow(/has no domain.*\(line 6\)/);
 });
-
-test('x-skep is rejected while a manager would ignore it', async () => {
-  const cluster = new StackCluster();
-  cluster.run((tx) =>
-    tx.patch('node', 'n1', {
-      manager: { raftId: 1, addr: 'n1:2377', reachability: 'reachable', isLeader: false, level: 7 },
-    }),
-  );
-  await expect(cluster.request(nested('hosts: a.test'))).rejects.toThrow('settings under x-skep require');
-});

@@ -405,7 +405,6 @@ export class StackDeployer<C extends Requester> {
       ]),
       oneShotCandidates: stack.oneShotCandidates,
       failureAction: stack.failureAction,
-      hasNestedSettings: stack.hasNestedSettings,
       ...options,
       ...stack.stored,
       // The name of a token alone does not identify its owner.

@@ -115,7 +115,7 @@ function ownedSources(copies: readonly Volume[], stack: string): DataSource[] {
   });
 }
 
-/** Like {@link mountedSources}, but derives the relative paths that 0.3.0 did not record. */
+/** Like {@link mountedSources}, but derives the relative paths from the stack's folder if the spec does not record them. */
 function sourcesOf(spec: ServiceSpec, variables: Readonly<Record<string, string>> = {}): DataSource[] {
   const folder = variables[STACK_FOLDER];
   if (spec.labels?.[DATA_SOURCES_LABEL] !== undefined || folder?.startsWith('/') !== true) {

@@ -8,7 +8,7 @@ export interface StackTexts {
   readonly stored: StoredText;
   /** An equivalent, self-contained file. Stored revisions use this field name. */
   readonly whole: string;
-  /** It depends on how the user wrote the file, so `whole` does not determine it. Absent before 0.4.0. */
+  /** It depends on how the user wrote the file, so `whole` does not determine it. */
   readonly oneShotCandidates?: readonly string[];
 }
 

@@ -61,20 +61,17 @@ export class StackSources {
   /** Returns the Compose file of a revision. For a stack that was deployed without one, it is generated. */
   async source(name: string, revision?: number): Promise<StackSourceView> {
     const stack = this.#ports.view((tx) => resolveStack(tx, name));
-    const view: StackSourceView =
-      revision !== undefined && revision !== stack.revision
-        ? await this.#ports.history.stackSource(stack.id, revision)
-        : defined({
-            name: stack.name,
-            revision: stack.revision,
-            source: stack.source ?? (await this.export(stack.name)),
-            variables: stack.variables,
-            deployedBy: stack.deployedBy,
-            deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs,
-            message: stack.message,
-          });
-    // Earlier versions stored files with their secrets.
-    return { ...view, ...(await this.#ports.compose.clean(view.source, view.variables ?? {})) };
+    return revision !== undefined && revision !== stack.revision
+      ? await this.#ports.history.stackSource(stack.id, revision)
+      : defined({
+          name: stack.name,
+          revision: stack.revision,
+          source: stack.source ?? (await this.export(stack.name)),
+          variables: stack.variables,
+          deployedBy: stack.deployedBy,
+          deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs,
+          message: stack.message,
+        });
   }
 
   /**

@@ -14,7 +14,7 @@ const OVERLAP_MS = 120_000;
 export interface UsageLeaderClient {
   /** Returns undefined while no leader is known. */
   leader(): { readonly nodeId: string; readonly term: number } | undefined;
-  /** Resolves to undefined if the leader does not serve the history, as older versions do not. */
+  /** Resolves to undefined if the leader rejects the request. */
   fetch(request: ChangesRequest): Promise<UsageChanges | undefined>;
   /** Resolves to whether the leader accepted the page. */
   backfill(changes: UsageChanges): Promise<boolean>;

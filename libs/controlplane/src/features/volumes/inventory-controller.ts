@@ -4,13 +4,11 @@ import {
   RESERVATION_MS,
   adoptTasks,
   applyInventories,
-  canTransfer,
   dropSearchResults,
   followData,
   isRecovered,
   recordDirectory,
   restoreBindings,
-  rewriteVolumeRecords,
   unsearchedDirectories,
   type Inventory,
 } from '@skep/orchestrator';
@@ -32,8 +30,6 @@ export interface InventoryPorts extends VolumePorts {
 /** The work that has accumulated for the next pass. */
 interface Work {
   readonly nodeIds: Set<string>;
-  /** A manager was upgraded, and lacks the records that were written while it ran the earlier version. */
-  isRewriteDue: boolean;
   /** The cluster was restored from a backup. */
   isAdoptionDue: boolean;
 }
@@ -41,7 +37,7 @@ interface Work {
 const startsRecovery = (before: Cluster | undefined, after: Cluster | undefined): boolean =>
   after?.recovery !== undefined && before?.recovery === undefined;
 
-const noWork = (): Work => ({ nodeIds: new Set(), isRewriteDue: false, isAdoptionDue: false });
+const noWork = (): Work => ({ nodeIds: new Set(), isAdoptionDue: false });
 
 /**
  * Reconciles the volume records with the nodes' reports, searches the nodes for data directories, and ends the recovery
@@ -87,7 +83,6 @@ export class InventoryController implements Controller {
     } catch (error) {
       ports.log.debug({ err: errorMessage(error) }, 'failed to write volume records');
       work.nodeIds.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
-      this.#work.isRewriteDue ||= work.isRewriteDue;
       this.#work.isAdoptionDue ||= work.isAdoptionDue;
       return RETRY_MS;
     }
@@ -133,20 +128,16 @@ export class InventoryController implements Controller {
   }
 
   #onNodeEvent(before: Node | undefined, after: Node | undefined): boolean {
-    this.#work.isRewriteDue ||= (after?.manager?.level ?? 0) > (before?.manager?.level ?? 0);
     if (after?.status.state !== 'ready') {
       // Its host may have rejoined under a new node ID.
       this.#ports.reports.nodeIds().forEach((nodeId) => this.#work.nodeIds.add(nodeId));
       return true;
     }
-    return this.#work.isRewriteDue || after.sessionEpoch !== before?.sessionEpoch;
+    return after.sessionEpoch !== before?.sessionEpoch;
   }
 
   /** Returns the nodes to check again later. */
   #decide(tx: WriteTx, work: Work): readonly string[] {
-    if (work.isRewriteDue) {
-      rewriteVolumeRecords(tx);
-    }
     if (work.isAdoptionDue) {
       adoptTasks(tx, { withEnded: true });
     }
@@ -176,9 +167,7 @@ export class InventoryController implements Controller {
       return;
     }
     this.#searching.add(path);
-    const nodes = ports
-      .view((tx) => tx.list('node'))
-      .filter((node) => node.status.state === 'ready' && canTransfer(node));
+    const nodes = ports.view((tx) => tx.list('node')).filter((node) => node.status.state === 'ready');
     try {
       const found = new Map<string, ObservedVolume>();
       await Promise.all(

@@ -1,5 +1,5 @@
 import { errorMessage, isDeepEqual } from '@skep/kernel';
-import { isDataDirectory, supports, type CopyMark, type Volume } from '@skep/model';
+import { isDataDirectory, type CopyMark, type Volume } from '@skep/model';
 import { VolumeIndex, dueMarkOf } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
@@ -44,11 +44,7 @@ export class MarkSender {
     return tx.list('volume').flatMap((copy) => {
       const report = this.#ports.reports.get(copy.nodeId);
       const mark = report && dueMarkOf(index, copy);
-      if (
-        report === undefined ||
-        mark === undefined ||
-        !supports(tx.get('node', copy.nodeId), 'copyLineage')
-      ) {
+      if (report === undefined || mark === undefined) {
         return [];
       }
       const isThere = isDataDirectory(copy.name) || report.volumes.some(({ name }) => name === copy.name);

@@ -3,7 +3,6 @@ import {
   STACK_LABEL,
   isDataDirectory,
   isRenaming,
-  supports,
   volumeIdOf,
   type CopyMark,
   type Labels,
@@ -34,8 +33,6 @@ export interface StageRequest {
 
 export interface StagedVolume {
   readonly labels: Labels;
-  /** False when an agent of an earlier version has created the volume directly. */
-  readonly needsCommit: boolean;
 }
 
 export interface TransferPorts extends VolumePorts {
@@ -101,7 +98,6 @@ export class TransferWork {
       return;
     }
     const { replace = set !== undefined } = this.#transfer;
-    const hasLineage = this.#ports.view((tx) => supports(tx.get('node', toNodeId), 'copyLineage'));
     for (const { name: volume, sourceName, continues } of volumes) {
       const staged = this.#staged.get(volume);
       const mark = this.#staleMarkOn(toNodeId, volume);
@@ -112,17 +108,15 @@ export class TransferWork {
         clock,
       } = backup === undefined ? await this.#release(sourceName, signal) : { ...staged, ...continues };
       signal.throwIfAborted();
-      if (staged?.needsCommit !== false) {
-        const data = defined({ dataId, setId: set?.id, ...(hasLineage ? { clock, mark, isInPlace } : {}) });
-        await this.#ports.request(toNodeId, {
-          ask: 'commitVolume',
-          transferId,
-          volume,
-          replace,
-          labels,
-          ...data,
-        });
-      }
+      const data = defined({ dataId, setId: set?.id, clock, mark, isInPlace });
+      await this.#ports.request(toNodeId, {
+        ask: 'commitVolume',
+        transferId,
+        volume,
+        replace,
+        labels,
+        ...data,
+      });
     }
   }
 

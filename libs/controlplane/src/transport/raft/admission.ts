@@ -24,7 +24,7 @@ export interface PeerHello {
   readonly to: number;
   /**
    * The peer's cluster epoch: the time of the last forced recovery or restore, or 0 if there was none. Undefined if the
-   * peer has just joined or is too old to send it.
+   * peer has just joined.
    */
   readonly epochMs: number | undefined;
 }

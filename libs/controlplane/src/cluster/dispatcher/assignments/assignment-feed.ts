@@ -1,4 +1,4 @@
-import { CONSOLE_ROUTE_ID, SESSION_LEVEL, sessionSupports } from '@skep/model';
+import { CONSOLE_ROUTE_ID } from '@skep/model';
 import { ISOLATION_ID, type Assignments, type WireEndpoint } from '@skep/wire';
 
 import type { AssignmentView, ChangedObject } from './assignment-view.ts';
@@ -23,32 +23,27 @@ const ISOLATION_KEY: Key = ['isolation', ISOLATION_ID];
 /** The objects that one step of the first computation adds. */
 const BUILD_STEP = 100;
 
-export interface Audience {
-  readonly sessionLevel: number;
-  readonly runsProxy: boolean;
-}
-
 const keysOf = (kind: Key[0], ids: Iterable<string>): Key[] => Array.from(ids, (id) => [kind, id]);
 
 /**
- * The assignments that are the same for all nodes of an audience. Each is computed, stored and encoded once, so the
+ * The assignments that are the same for all nodes with a proxy, or all without. Each is computed, stored and encoded once, so the
  * leader's memory does not grow with the product of nodes and objects.
  */
 export class AssignmentFeed {
   readonly log: ChangeLog;
   /** A feed ends with its ingress network. */
   readonly ingressId: string | undefined;
-  readonly #audience: Audience;
+  readonly #runsProxy: boolean;
   /** The objects that the first computation has not reached. */
   readonly #unbuilt: Key[];
   /** The services with ports in the routing mesh. Every node needs their tasks. */
   readonly #publisherIds: Set<string>;
   #hasProjects = false;
 
-  constructor(view: AssignmentView, audience: Audience) {
+  constructor(view: AssignmentView, runsProxy: boolean) {
     this.ingressId = view.tx.ingressNetwork()?.id;
     this.log = new ChangeLog(this.ingressId);
-    this.#audience = audience;
+    this.#runsProxy = runsProxy;
     this.#publisherIds = new Set(view.servicesOn(EVERYWHERE));
     this.#unbuilt = [
       ...keysOf(
@@ -58,7 +53,7 @@ export class AssignmentFeed {
       ...keysOf('policy', view.servicesOn(RESTRICTED)),
       ...this.#followProjects(view),
       ...this.#endpointKeys(view.idsOnNetwork(this.ingressId ?? '')),
-      ...(audience.runsProxy ? ROUTING_KINDS : []).flatMap((kind) => keysOf(kind, routingIdsOf(view, kind))),
+      ...(runsProxy ? ROUTING_KINDS : []).flatMap((kind) => keysOf(kind, routingIdsOf(view, kind))),
     ];
   }
 
@@ -157,10 +152,9 @@ export class AssignmentFeed {
   }
 
   #desired(view: AssignmentView, [kind, id]: Key): SharedObject | undefined {
-    const { sessionLevel, runsProxy } = this.#audience;
     switch (kind) {
       case 'peer': {
-        const peer = desiredPeer(view.tx.get('node', id), sessionLevel);
+        const peer = desiredPeer(view.tx.get('node', id));
         return peer && { ...peer, ownerId: id };
       }
       case 'endpoint':
@@ -168,21 +162,19 @@ export class AssignmentFeed {
       case 'isolation':
       case 'policy':
       case 'hostPorts':
-        return sessionSupports(sessionLevel, 'isolation')
-          ? desiredIsolationObject(view, kind, id, sessionLevel)
-          : undefined;
+        return desiredIsolationObject(view, kind, id);
       default:
-        return runsProxy ? desiredRoutingObject(view, kind, id, sessionLevel) : undefined;
+        return this.#runsProxy ? desiredRoutingObject(view, kind, id) : undefined;
     }
   }
 
   #desiredEndpoint(view: AssignmentView, id: string): SharedObject | undefined {
-    const desired = desiredEndpoint(view, id, this.#audience.sessionLevel);
+    const desired = desiredEndpoint(view, id);
     if (desired?.change.kind !== 'endpoint') {
       return undefined;
     }
     const { networkId, nodeId } = desired.change.value;
-    const isNeeded = this.#audience.runsProxy || !this.#isOnlyRouted(view, desired.change.value);
+    const isNeeded = this.#runsProxy || !this.#isOnlyRouted(view, desired.change.value);
     return networkId === this.ingressId && isNeeded ? { ...desired, ownerId: nodeId } : undefined;
   }
 
@@ -199,15 +191,13 @@ export class AssignmentFeed {
   }
 }
 
-/** The feeds of a leader. Each is created for the first session of its audience. */
+/** The two feeds of a leader. Each is created for the first session that needs it. */
 export class AssignmentFeeds {
-  readonly #feeds = new Map<string, AssignmentFeed>();
+  readonly #feeds = new Map<boolean, AssignmentFeed>();
 
-  of(view: AssignmentView, { sessionLevel, runsProxy }: Audience): AssignmentFeed {
-    const audience = { sessionLevel: Math.max(0, Math.min(sessionLevel, SESSION_LEVEL)), runsProxy };
-    const key = `${String(audience.sessionLevel)}/${String(runsProxy)}`;
-    const feed = this.#feeds.get(key) ?? new AssignmentFeed(view, audience);
-    this.#feeds.set(key, feed);
+  of(view: AssignmentView, runsProxy: boolean): AssignmentFeed {
+    const feed = this.#feeds.get(runsProxy) ?? new AssignmentFeed(view, runsProxy);
+    this.#feeds.set(runsProxy, feed);
     return feed;
   }
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert';
 
 import { decodeCbor, encodeCbor } from '@skep/kernel';
-import { SESSION_LEVEL, type Task } from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_MIN, type Task } from '@skep/model';
+import { forPreviousAgent, isPreviousRelease } from '@skep/wire';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
@@ -48,7 +49,7 @@ const round = fc.record({
 });
 
 /** The other nodes have the current level. */
-const levels = fc.array(fc.constantFrom(SESSION_LEVEL, 9, 8, 0), { maxLength: NODES.length });
+const levels = fc.array(fc.constantFrom(SESSION_LEVEL, SESSION_LEVEL_MIN), { maxLength: NODES.length });
 
 test('incremental and resumed updates converge on the complete assignment set', () => {
   let resumed = 0;
@@ -74,9 +75,10 @@ test('incremental and resumed updates converge on the complete assignment set', 
         }
         receivers = sessions === 'stay' ? receivers : receivers.map((each) => cluster.reconnect(each));
         cluster.pass(1000);
-        for (const { session, held, updates } of receivers) {
+        for (const { session, level, held, updates } of receivers) {
           const fresh = cluster
-            .assignmentsOf(session.nodeId, session.level)
+            .assignmentsOf(session.nodeId)
+            .map((change) => (isPreviousRelease(level) ? forPreviousAgent(change) : change))
             .map(
               (change) =>
                 [
@@ -86,7 +88,6 @@ test('incremental and resumed updates converge on the complete assignment set', 
             );
           assert.deepStrictEqual(comparable(held), comparable(fresh));
           const count = updates.splice(0).filter(({ retained }) => retained !== undefined).length;
-          assert.ok(count === 0 || session.level === SESSION_LEVEL, 'an older agent rejects `retained`');
           resumed += count;
         }
       }
@@ -104,7 +105,7 @@ test('a node gets secrets only of its own live tasks', () => {
   cluster.apply({ kind: 'task', index: 1, value: 1 });
   const secretsOf = (nodeId: string): string[] =>
     cluster
-      .assignmentsOf(nodeId, SESSION_LEVEL)
+      .assignmentsOf(nodeId)
       .filter(({ kind }) => kind === 'secret')
       .map(({ id }) => id);
   expect(secretsOf('n2')).toEqual(['secret1']);
@@ -113,15 +114,15 @@ test('a node gets secrets only of its own live tasks', () => {
 
 test('only nodes that run the proxy get certificates, and only while a domain exists', () => {
   const cluster = new SampleState();
-  const keysOf = (nodeId: string, level = SESSION_LEVEL): number =>
-    cluster.assignmentsOf(nodeId, level).filter(({ kind }) => kind === 'certificate').length;
+  const keysOf = (nodeId: string): number =>
+    cluster.assignmentsOf(nodeId).filter(({ kind }) => kind === 'certificate').length;
   // n1 has the label that the cluster's settings select.
   [0, 1].forEach((index) => cluster.apply({ kind: 'node', index, value: index }));
   cluster.apply({ kind: 'cluster', index: 0, value: 0, isGone: true });
   cluster.apply({ kind: 'certificate', index: 0, value: 1 });
   expect(keysOf('n1')).toBe(0);
   cluster.apply({ kind: 'service', index: 0, value: 1 });
-  expect([keysOf('n1'), keysOf('n2'), keysOf('n1', 8)]).toEqual([1, 0, 0]);
+  expect([keysOf('n1'), keysOf('n2')]).toEqual([1, 0]);
 });
 
 test.each(['shutdown', 'remove'] as const)(
@@ -132,7 +133,7 @@ test.each(['shutdown', 'remove'] as const)(
     // value 2: on n3, running, on net1.
     cluster.apply({ kind: 'task', index: 1, value: 2 });
     const running = cluster.view.get('task', 'task1')!;
-    const set = new AssignmentSet('n3', SESSION_LEVEL);
+    const set = new AssignmentSet('n3');
     set.complete(cluster.assignments);
     const change = (changes: Partial<Task>) => {
       cluster.put('task', { ...running, desiredState, ...changes });
@@ -159,7 +160,7 @@ test.each(['shutdown', 'remove'] as const)(
 test("a task's status report is not sent back to its node", () => {
   const cluster = new SampleState();
   cluster.apply({ kind: 'task', index: 1, value: 1 });
-  const set = new AssignmentSet('n2', SESSION_LEVEL);
+  const set = new AssignmentSet('n2');
   set.complete(cluster.assignments);
   const task = cluster.view.get('task', 'task1');
   if (task === undefined) {
@@ -179,8 +180,8 @@ test('a standalone container attaches its node to the network, and its endpoint 
   // value 2: on n3, running, on net1; the container is on n2, running, on net1.
   cluster.apply({ kind: 'task', index: 1, value: 2 });
   cluster.apply({ kind: 'attachment', index: 1, value: 2 });
-  const sentTo = (nodeId: string, level: number) =>
-    cluster.assignmentsOf(nodeId, level).flatMap((sent) => {
+  const sentTo = (nodeId: string) =>
+    cluster.assignmentsOf(nodeId).flatMap((sent) => {
       const endpoint = sent.op === 'put' && sent.kind === 'endpoint' ? sent.value : undefined;
       return endpoint === undefined ? [] : [[endpoint.taskName, endpoint.aliases]];
     });
@@ -188,25 +189,23 @@ test('a standalone container attaches its node to the network, and its endpoint 
     ['web.2.task1', undefined],
     ['name-attachment1', ['attachment1']],
   ];
-  expect(sentTo('n2', SESSION_LEVEL)).toEqual(both);
-  expect(sentTo('n3', SESSION_LEVEL)).toEqual(both);
-  expect(sentTo('n3', 7)).toContainEqual(['name-attachment1', undefined]);
-  expect(sentTo('n1', SESSION_LEVEL)).toEqual([]);
+  expect(sentTo('n2')).toEqual(both);
+  expect(sentTo('n3')).toEqual(both);
+  expect(sentTo('n1')).toEqual([]);
 });
 
-test('only the nodes on an encrypted network get the keys of others, and an older agent gets neither', () => {
+test('only the nodes on an encrypted network get the keys of others', () => {
   const cluster = new SampleState();
   // From value 32 on, a network is encrypted and a node has a key.
   cluster.apply({ kind: 'network', index: 1, value: 33 });
   NODES.forEach((_, index) => cluster.apply({ kind: 'node', index, value: 32 + index }));
   cluster.apply({ kind: 'task', index: 1, value: 2 });
-  const sentTo = (nodeId: string, level: number) =>
+  const sentTo = (nodeId: string) =>
     cluster
-      .assignmentsOf(nodeId, level)
+      .assignmentsOf(nodeId)
       .filter(({ kind }) => kind === 'network' || kind === 'wireguardPeer')
       .map(({ id }) => id)
       .sort();
-  expect(sentTo('n3', SESSION_LEVEL)).toEqual(['n1', 'n2', 'n3', 'net1']);
-  expect(sentTo('n1', SESSION_LEVEL)).toEqual(['n1']);
-  expect(sentTo('n3', 8)).toEqual([]);
+  expect(sentTo('n3')).toEqual(['n1', 'n2', 'n3', 'net1']);
+  expect(sentTo('n1')).toEqual(['n1']);
 });

@@ -1,19 +1,11 @@
 import { defined } from '@skep/kernel';
-import {
-  isEncryptedNetwork,
-  logSettingsOf,
-  originServiceIdOf,
-  sessionSupports,
-  type Attachment,
-  type Task,
-} from '@skep/model';
+import { logSettingsOf, originServiceIdOf, type Attachment, type Task } from '@skep/model';
 import {
   LOG_SETTINGS_ID,
   PORT_SETTINGS_ID,
   PROXY_ASSIGNMENT_ID,
   type AssignmentChange,
   type AssignmentKind,
-  type WireNetwork,
   type WirePayload,
 } from '@skep/wire';
 
@@ -21,7 +13,6 @@ import { Keys } from './assignment-keys.ts';
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
 import { withFingerprint, type DesiredObject } from './change-cache.ts';
 import { desiredEndpoint } from './endpoint-assignments.ts';
-import { isHiddenFrom } from './isolation-assignments.ts';
 import { scopeOf, type NodeScope } from './node-scope.ts';
 import { portSettingsOf } from './port-settings.ts';
 import { desiredNodeProxy, runsProxy } from './proxy-assignments.ts';
@@ -57,7 +48,6 @@ function intern(text: string): string {
  */
 export class AssignmentSet {
   readonly nodeId: string;
-  readonly #sessionLevel: number;
   /** Fingerprints of the sent objects, by kind and ID. */
   readonly #fingerprints = new Map<AssignmentKind, Map<string, string>>(
     PUT_ORDER.map((kind) => [kind, new Map<string, string>()]),
@@ -65,9 +55,8 @@ export class AssignmentSet {
   #scope: NodeScope = { memberIds: [], networkIds: new Set(), secretIds: new Set(), configIds: new Set() };
   #needsPeerKeys = false;
 
-  constructor(nodeId: string, sessionLevel: number) {
+  constructor(nodeId: string) {
     this.nodeId = nodeId;
-    this.#sessionLevel = sessionLevel;
   }
 
   /** The node's networks, as of the last computed changes. */
@@ -284,16 +273,14 @@ export class AssignmentSet {
   #desired(view: AssignmentView, kind: (typeof PUT_ORDER)[number], id: string): DesiredObject | undefined {
     switch (kind) {
       case 'task':
-        return desiredTask(view, id, { nodeId: this.nodeId, sessionLevel: this.#sessionLevel });
+        return desiredTask(view, id, this.nodeId);
       case 'secret':
       case 'config':
         return this.#desiredPayload(view, kind, id);
       case 'network':
         return this.#desiredNetwork(view, id);
       case 'wireguardPeer':
-        return sessionSupports(this.#sessionLevel, 'encryptedNetworks')
-          ? desiredWireGuardPeer(view, id, { nodeId: this.nodeId, needsPeerKeys: this.#needsPeerKeys })
-          : undefined;
+        return desiredWireGuardPeer(view, id, { nodeId: this.nodeId, needsPeerKeys: this.#needsPeerKeys });
       case 'service':
         return this.#desiredService(view, id);
       case 'endpoint':
@@ -302,9 +289,7 @@ export class AssignmentSet {
       case 'portSettings':
         return this.#desiredSettings(view, kind, id);
       case 'proxy':
-        return runsProxy(view, this.nodeId, this.#sessionLevel)
-          ? desiredNodeProxy(view, this.nodeId, this.#sessionLevel)
-          : undefined;
+        return runsProxy(view, this.nodeId) ? desiredNodeProxy(view, this.nodeId) : undefined;
     }
   }
 
@@ -314,45 +299,30 @@ export class AssignmentSet {
     id: string,
   ): DesiredObject | undefined {
     if (kind === 'logSettings') {
-      return sessionSupports(this.#sessionLevel, 'retainedLogs')
-        ? withFingerprint({ op: 'put', kind, id, value: logSettingsOf(view.tx.cluster()) })
-        : undefined;
+      return withFingerprint({ op: 'put', kind, id, value: logSettingsOf(view.tx.cluster()) });
     }
-    const settings = portSettingsOf(view.tx.cluster(), this.#sessionLevel);
+    const settings = portSettingsOf(view.tx.cluster());
     const value =
-      view.encryptedNodeIds.has(this.nodeId) && sessionSupports(this.#sessionLevel, 'safeDefaults')
-        ? ({ publishIpv6: false, ...settings, hasEncryptedLinks: true } as const)
+      settings && view.encryptedNodeIds.has(this.nodeId)
+        ? ({ ...settings, hasEncryptedLinks: true } as const)
         : settings;
     return value && withFingerprint({ op: 'put', kind, id, value });
   }
 
   #desiredService(view: AssignmentView, id: string): DesiredObject | undefined {
     const service = view.tx.get('service', id);
-    const sessionLevel = this.#sessionLevel;
     return (
       service &&
       view.shared.service(service, {
         networkIds: this.#scope.networkIds,
         ingressId: view.tx.ingressNetwork()?.id,
-        sessionLevel,
-        isHidden: isHiddenFrom(view.tx, service.spec.name, sessionLevel),
       })
     );
   }
 
   #desiredNetwork(view: AssignmentView, id: string): DesiredObject | undefined {
     const network = this.#scope.networkIds.has(id) ? view.tx.get('network', id) : undefined;
-    // An older agent would ignore the option and send plain text.
-    if (
-      isEncryptedNetwork(network?.spec.driverOpts) &&
-      !sessionSupports(this.#sessionLevel, 'encryptedNetworks')
-    ) {
-      return undefined;
-    }
-    // A node that was downgraded may still have a task on a dual-stack network.
-    const isKnown = network?.spec.ipv6 !== true || sessionSupports(this.#sessionLevel, 'ipv6');
-    const wire = network === undefined ? undefined : toWireNetwork(network);
-    const value = wire === undefined || isKnown ? wire : defined<WireNetwork>({ ...wire, ipv6: undefined });
+    const value = network && toWireNetwork(network);
     return value === undefined ? undefined : withFingerprint({ op: 'put', kind: 'network', id, value });
   }
 
@@ -363,10 +333,6 @@ export class AssignmentSet {
       return undefined;
     }
     const { name, templating } = object.spec;
-    // An older agent would give the template itself to programs: tasks wait until it is upgraded.
-    if (templating !== undefined && !sessionSupports(this.#sessionLevel, 'payloadTemplates')) {
-      return undefined;
-    }
     const value = defined<WirePayload>({ id, name, data: object.data, templating });
     return { change: { op: 'put', kind, id, value }, fingerprint: String(object.version) };
   }
@@ -374,9 +340,7 @@ export class AssignmentSet {
   /** The feed has the endpoints of the other nodes on the ingress network. */
   #desiredEndpoint(view: AssignmentView, id: string): DesiredObject | undefined {
     const { networkId } = splitEndpointId(id);
-    const desired = this.#scope.networkIds.has(networkId)
-      ? desiredEndpoint(view, id, this.#sessionLevel)
-      : undefined;
+    const desired = this.#scope.networkIds.has(networkId) ? desiredEndpoint(view, id) : undefined;
     const isRemote = desired?.change.kind === 'endpoint' && desired.change.value.nodeId !== this.nodeId;
     return isRemote && networkId === view.tx.ingressNetwork()?.id ? undefined : desired;
   }

@@ -1,4 +1,3 @@
-import { sessionSupports } from '@skep/model';
 import type { AssignmentChange, Assignments } from '@skep/wire';
 
 import type { AssignmentFeed } from './assignment-feed.ts';
@@ -6,7 +5,8 @@ import type { AssignmentFeed } from './assignment-feed.ts';
 /** The position of one session in its feed. */
 export class FeedReader {
   readonly #nodeId: string;
-  readonly #canResume: boolean;
+  /** The agent's session level, which determines the form in which it holds the feed. */
+  readonly #form: string;
   /** The version that the agent has from an earlier session, until the first update of this one. */
   #held: string | undefined;
   #feed: AssignmentFeed | undefined;
@@ -14,8 +14,8 @@ export class FeedReader {
 
   constructor(nodeId: string, sessionLevel: number, held: string | undefined) {
     this.#nodeId = nodeId;
-    this.#canResume = sessionSupports(sessionLevel, 'retainedAssignments');
-    this.#held = this.#canResume ? held : undefined;
+    this.#form = String(sessionLevel);
+    this.#held = held?.split('.').at(-2) === this.#form ? held : undefined;
   }
 
   get feed(): AssignmentFeed | undefined {
@@ -24,7 +24,7 @@ export class FeedReader {
 
   /** Returns the suffix of a version. It names the content of the feed, so that any leader can resume from it. */
   versionSuffix(): string {
-    return this.#canResume ? `.${this.#feed?.log.checkpoint() ?? ''}` : '';
+    return `.${this.#form}.${this.#feed?.log.checkpoint() ?? ''}`;
   }
 
   /** Returns the changes since the last call, or undefined if the node needs all assignments. */

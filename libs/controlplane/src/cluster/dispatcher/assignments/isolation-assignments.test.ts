@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL } from '@skep/model';
-
 import { SampleState } from '../testing/sample-state.ts';
 
 /** Returns a cluster with one service that has a domain and a mesh port, and its task on n3. */
@@ -24,43 +22,32 @@ function clusterWith(name: string, labels: Record<string, string> = {}): SampleS
   return cluster;
 }
 
-function sentTo(cluster: SampleState, level: number): string[] {
+function sentTo(cluster: SampleState): string[] {
   const related = new Set(['isolation', 'policy', 'routes', 'endpoint', 'task']);
-  return cluster.assignmentsOf('n3', level).flatMap((change) => {
+  return cluster.assignmentsOf('n3').flatMap((change) => {
     const hasMesh = change.op === 'put' && change.kind === 'service' && change.value.ingressPorts.length > 0;
     return hasMesh ? 'mesh' : related.has(change.kind) ? change.kind : [];
   });
 }
 
 test('a cluster without projects and policies sends nothing about isolation', () => {
-  for (const level of [9, SESSION_LEVEL]) {
-    expect(sentTo(clusterWith('web'), level)).toEqual(['routes', 'mesh', 'endpoint', 'task']);
-  }
+  expect(sentTo(clusterWith('web'))).toEqual(['routes', 'mesh', 'endpoint', 'task']);
 });
 
-test("an older agent receives neither access to a project's service nor its task", () => {
+test("the isolation settings arrive before a project's service and its task", () => {
   const cluster = clusterWith('red--web');
-  expect(sentTo(cluster, SESSION_LEVEL)).toEqual(['isolation', 'routes', 'mesh', 'endpoint', 'task']);
-  expect(sentTo(cluster, 9)).toEqual([]);
+  expect(sentTo(cluster)).toEqual(['isolation', 'routes', 'mesh', 'endpoint', 'task']);
 });
 
-test('a policy arrives before its task, which an older agent does not get', () => {
+test('a policy arrives before its task', () => {
   const cluster = clusterWith('web', { 'skep.network.allow-to': 'none' });
-  expect(sentTo(cluster, SESSION_LEVEL)).toEqual([
-    'policy',
-    'isolation',
-    'routes',
-    'mesh',
-    'endpoint',
-    'task',
-  ]);
-  expect(sentTo(cluster, 9)).toEqual(['routes', 'mesh', 'endpoint']);
+  expect(sentTo(cluster)).toEqual(['policy', 'isolation', 'routes', 'mesh', 'endpoint', 'task']);
 });
 
 test('a quarantine overrides the destinations that the spec allows', () => {
   const cluster = clusterWith('web', { 'skep.network.allow-to': '*:443', 'skep.network.node-ports': '22' });
   cluster.put('service', { ...cluster.view.get('service', 'service1')!, isQuarantined: true });
-  expect(cluster.assignmentsOf('n3', SESSION_LEVEL).find(({ kind }) => kind === 'policy')).toMatchObject({
+  expect(cluster.assignmentsOf('n3').find(({ kind }) => kind === 'policy')).toMatchObject({
     value: { allowTo: [], nodePorts: [], isQuarantined: true },
   });
 });

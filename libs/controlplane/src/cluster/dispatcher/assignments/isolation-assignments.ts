@@ -2,8 +2,8 @@ import { isDeepEqual } from '@skep/kernel';
 import {
   DEFAULT_PROJECT,
   proxySettingsOf,
-  sessionSupports,
-  supports,
+  SESSION_LEVEL_MIN,
+  sessionLevelOf,
   type Node,
   type Project,
   type Service,
@@ -40,13 +40,8 @@ function projectsOf(tx: Pick<ReadTx, 'list'>): string[] {
 /** Whether a project other than the default project exists. Removed projects do not count. */
 export const hasActiveProjects = (tx: Pick<ReadTx, 'list'>): boolean => tx.list('project').some(isActive);
 
-/**
- * Whether a service is hidden from an agent that cannot enforce isolation. The agent does not receive the service's
- * published ports, its routes, or its tasks on the ingress network.
- */
-export function isHiddenFrom(tx: ReadTx, serviceName: string, sessionLevel: number): boolean {
-  return !sessionSupports(sessionLevel, 'isolation') && projectOf(tx, serviceName) !== DEFAULT_PROJECT;
-}
+/** A node whose sessions the leader rejects gets no rules, while its containers keep running. */
+const enforcesNothing = ({ description }: Node): boolean => sessionLevelOf(description) < SESSION_LEVEL_MIN;
 
 /** Returns the projects that may use the routes of a service, unless that is only the default project. */
 export function routeAccessOf(tx: ReadTx, { spec }: Service): WireRoutes['access'] {
@@ -101,7 +96,7 @@ function isolationOf(view: AssignmentView): WireIsolation | undefined {
   const addresses = nodes.map((node) => [node.id, extraAddressesOf(node)] as const);
   return {
     projects,
-    olderNodes: nodes.filter((node) => !supports(node, 'isolation')).map(({ id }) => id),
+    olderNodes: nodes.filter(enforcesNothing).map(({ id }) => id),
     nodeAddresses: Object.fromEntries(addresses.filter(([, list]) => list.length > 0)),
     proxyPorts: proxyPortsOf(view),
   };
@@ -124,27 +119,25 @@ export function isIsolationCurrent(
   }
   const node = view.tx.get('node', id);
   return (
-    current.olderNodes.includes(id) === (node !== undefined && !supports(node, 'isolation')) &&
+    current.olderNodes.includes(id) === (node !== undefined && enforcesNothing(node)) &&
     isDeepEqual(current.nodeAddresses[id] ?? [], node === undefined ? [] : extraAddressesOf(node))
   );
 }
 
 /** A quarantine overrides whatever the spec allows the tasks to connect to. */
-function policyOf(tx: ReadTx, service: Service | undefined, sessionLevel: number): WirePolicy | undefined {
+function policyOf(tx: ReadTx, service: Service | undefined): WirePolicy | undefined {
   if (service === undefined || (service.isQuarantined !== true && !hasNetworkPolicy(service.spec))) {
     return undefined;
   }
   const { id, spec, isQuarantined } = service;
   const policy = { serviceId: id, ...networkPolicyOf(spec, projectOf(tx, spec.name)) };
-  const mark = sessionSupports(sessionLevel, 'safeDefaults') ? ({ isQuarantined: true } as const) : {};
-  return isQuarantined === true ? { ...policy, allowTo: [], nodePorts: [], ...mark } : policy;
+  return isQuarantined === true ? { ...policy, allowTo: [], nodePorts: [], isQuarantined } : policy;
 }
 
 function changeOf(
   view: AssignmentView,
   kind: IsolationKind,
   id: string,
-  sessionLevel: number,
 ): DesiredObject['change'] | undefined {
   const { tx } = view;
   switch (kind) {
@@ -153,7 +146,7 @@ function changeOf(
       return value && { op: 'put', kind, id: ISOLATION_ID, value };
     }
     case 'policy': {
-      const value = policyOf(tx, tx.get('service', id), sessionLevel);
+      const value = policyOf(tx, tx.get('service', id));
       return value && { op: 'put', kind, id, value };
     }
     case 'hostPorts': {
@@ -177,9 +170,8 @@ export function desiredIsolationObject(
   view: AssignmentView,
   kind: IsolationKind,
   id: string,
-  sessionLevel: number,
 ): DesiredObject | undefined {
-  const change = changeOf(view, kind, id, sessionLevel);
+  const change = changeOf(view, kind, id);
   return change && withFingerprint(change);
 }
 

@@ -4,7 +4,7 @@ import type { Cluster } from '@skep/model';
 
 import { portSettingsOf } from './port-settings.ts';
 
-test('an agent gets only the port settings that it can parse', () => {
+test('an agent gets the port settings of the cluster', () => {
   const dockerListener = { isEnabled: true, port: 2376 };
   const cluster = {
     publishIpv6: true,
@@ -12,9 +12,10 @@ test('an agent gets only the port settings that it can parse', () => {
     portTakeoverDelayMs: 5,
     dockerListener,
   } as Cluster;
-  expect([8, 9, 10].map((level) => portSettingsOf(cluster, level))).toStrictEqual([
-    undefined,
-    { publishIpv6: true },
-    { publishIpv6: true, reservedPorts: ['22'], takeoverDelayMs: 5, dockerPort: 2376 },
-  ]);
+  expect(portSettingsOf(cluster)).toStrictEqual({
+    publishIpv6: true,
+    reservedPorts: ['22'],
+    takeoverDelayMs: 5,
+    dockerPort: 2376,
+  });
 });

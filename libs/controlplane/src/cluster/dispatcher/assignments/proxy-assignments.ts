@@ -1,18 +1,14 @@
 import { hash } from 'node:crypto';
 
-import { assert, defined } from '@skep/kernel';
+import { defined } from '@skep/kernel';
 import {
   CONSOLE_ROUTE_ID,
-  MIDDLEWARE_FIELDS,
   consoleRouteOf,
   isProxyNode,
   proxySettingsOf,
-  requiresMiddleware,
-  sessionSupports,
   type Certificate,
   type Cluster,
   type Secret,
-  type ServedRoute,
   type Service,
 } from '@skep/model';
 import { domainRanksOf, servedRoutesOf, usersOfSecret } from '@skep/orchestrator';
@@ -24,7 +20,7 @@ import { updateStrategyOf } from '@skep/model/update-strategy';
 import { consoleProxyKeyOf } from '../../ca/derived-keys.ts';
 import type { AssignmentView } from './assignment-view.ts';
 import type { DesiredObject } from './change-cache.ts';
-import { isHiddenFrom, routeAccessOf } from './isolation-assignments.ts';
+import { routeAccessOf } from './isolation-assignments.ts';
 import { ROUTED, basicAuthSecretIdsOf, guardedBy } from './wire-objects.ts';
 
 /** The kinds that are the same for all nodes that run the proxy. */
@@ -32,13 +28,12 @@ export const ROUTING_KINDS = ['certificate', 'users', 'routes'] as const;
 type RoutingKind = (typeof ROUTING_KINDS)[number];
 
 /** Whether a node runs the proxy: the settings select it, and a domain exists. */
-export function runsProxy(view: AssignmentView, nodeId: string, sessionLevel: number): boolean {
+export function runsProxy(view: AssignmentView, nodeId: string): boolean {
   const settings = proxySettingsOf(view.tx.cluster());
   const node = view.tx.get('node', nodeId);
   const [routed] = view.servicesOn(ROUTED);
   return (
     (routed !== undefined || settings.consoleDomain !== undefined) &&
-    sessionSupports(sessionLevel, 'ingressProxy') &&
     node !== undefined &&
     isProxyNode(settings, node)
   );
@@ -61,15 +56,13 @@ export function desiredRoutingObject(
   view: AssignmentView,
   kind: RoutingKind,
   id: string,
-  sessionLevel: number,
 ): DesiredObject | undefined {
-  const hasUserLists = sessionSupports(sessionLevel, 'userLists');
   switch (kind) {
     case 'certificate':
       return memoize(converted, view.tx.get('certificate', id), desiredCertificate);
     case 'users': {
       const [serviceId] = view.servicesOn(guardedBy(id));
-      return hasUserLists && serviceId !== undefined
+      return serviceId !== undefined
         ? memoize(converted, view.tx.get('secret', id), desiredUsers)
         : undefined;
     }
@@ -79,29 +72,19 @@ export function desiredRoutingObject(
         return route && desiredRoutes({ id, createdAtMs: 0, routes: [route] });
       }
       const service = view.tx.get('service', id);
-      if (service === undefined || isHiddenFrom(view.tx, service.spec.name, sessionLevel)) {
-        return undefined;
-      }
-      const routes = memoize(converted, service, () => desiredServiceRoutes(view, service));
-      return hasUserLists && sessionSupports(sessionLevel, 'routeMiddleware')
-        ? routes
-        : memoize(converted, routes, (shared) => toOlderRoutes(view, shared));
+      return memoize(converted, service, (each) => desiredServiceRoutes(view, each));
     }
   }
 }
 
 /** Returns the settings of a node that runs the proxy. */
-export function desiredNodeProxy(
-  { tx }: AssignmentView,
-  nodeId: string,
-  sessionLevel: number,
-): DesiredObject | undefined {
+export function desiredNodeProxy({ tx }: AssignmentView, nodeId: string): DesiredObject | undefined {
   const cluster = tx.cluster();
-  if (cluster === undefined || !sessionSupports(sessionLevel, 'loadBalancers')) {
-    return memoize(olderProxies, cluster, (each) => desiredProxy(basicSettingsOf(each)));
+  if (cluster === undefined) {
+    return undefined;
   }
   const isDraining = tx.get('node', nodeId)?.spec.availability === 'drain' || undefined;
-  const floatingIp = sessionSupports(sessionLevel, 'floatingIp') ? floatingIpOf(cluster, nodeId) : undefined;
+  const floatingIp = floatingIpOf(cluster, nodeId);
   const convert = (): DesiredObject =>
     desiredProxy(defined<WireProxy>({ ...settingsOf(cluster), isDraining, floatingIp }));
   return floatingIp === undefined
@@ -122,9 +105,7 @@ function floatingIpOf({ floatingIp }: Cluster, nodeId: string): WireFloatingIp |
 
 /** All proxy nodes get the same objects, so each is converted once and the sessions share its fingerprint. */
 const converted = new WeakMap<object, DesiredObject | undefined>();
-const olderProxies = new WeakMap<object, DesiredObject>();
 const drainingProxies = new WeakMap<object, DesiredObject | undefined>();
-const digests = new WeakMap<object, string[]>();
 
 function memoize<S extends object, T>(
   cache: WeakMap<object, T>,
@@ -137,24 +118,13 @@ function memoize<S extends object, T>(
   return source && cache.get(source);
 }
 
-/** Returns the settings that every agent with a proxy can parse. */
-function basicSettingsOf(cluster: Cluster): WireProxy {
-  const { httpPort, httpsPort, trustedProxies, consoleDomain } = proxySettingsOf(cluster);
-  return defined<WireProxy>({
-    httpPort,
-    httpsPort,
-    trustedProxies,
-    acmeThumbprint: cluster.acmeThumbprint,
-    consoleKey: consoleDomain === undefined ? undefined : consoleProxyKeyOf(cluster),
-  });
-}
-
 function settingsOf(cluster: Cluster): WireProxy {
-  const { nodeLabel: _label, consoleDomain: _domain, ...settings } = proxySettingsOf(cluster);
+  const { nodeLabel: _label, consoleDomain, ...settings } = proxySettingsOf(cluster);
   return defined<WireProxy>({
     ...settings,
-    ...basicSettingsOf(cluster),
-    retriesRequests: cluster.portReadiness === true || undefined,
+    acmeThumbprint: cluster.acmeThumbprint,
+    consoleKey: consoleDomain === undefined ? undefined : consoleProxyKeyOf(cluster),
+    retriesRequests: cluster.portReadiness || undefined,
   });
 }
 
@@ -212,38 +182,7 @@ function desiredUsers(secret: Secret): DesiredObject {
 }
 
 /** A secret that cannot be read has no users, so its routes reject every request. */
-function digestsOf(secret: Secret | undefined): string[] {
-  const users = secret && usersOfSecret(secret);
-  const lines = users?.ok === true ? users.value : undefined;
-  return memoize(digests, lines, (all) => all.map((line) => hash('sha256', line))) ?? [];
-}
-
-/** Converts routes for an older agent. The fingerprint stays valid, because the data of a secret never changes. */
-function toOlderRoutes(view: AssignmentView, { change, fingerprint }: DesiredObject): DesiredObject {
-  assert(change.kind === 'routes', 'only routes have users');
-  const routes = change.value.routes
-    .map((route) => withoutMiddleware(route, change.value.routes))
-    .map(({ usersId, ...route }) =>
-      usersId === undefined ? route : { ...route, userDigests: digestsOf(view.tx.get('secret', usersId)) },
-    );
-  return {
-    change: {
-      ...change,
-      value: { id: change.value.id, createdAtMs: change.value.createdAtMs, routes },
-    },
-    fingerprint,
-  };
-}
-
-/** An allow list without a valid network, which rejects every client. */
-const NO_CLIENTS = ['none'];
-
-/** Closes a route that is unsafe without its middleware. If it were left out, a route with a shorter path would get its requests. */
-function withoutMiddleware(route: ServedRoute, all: readonly ServedRoute[]): ServedRoute {
-  return defined<ServedRoute>({
-    ...route,
-    ...Object.fromEntries(MIDDLEWARE_FIELDS.map((key) => [key, undefined])),
-    domains: route.domains.map(({ host, path }) => ({ host, path })),
-    allow: requiresMiddleware(route, all) ? NO_CLIENTS : route.allow,
-  });
+function digestsOf(secret: Secret): string[] {
+  const users = usersOfSecret(secret);
+  return users.ok ? users.value.map((line) => hash('sha256', line)) : [];
 }

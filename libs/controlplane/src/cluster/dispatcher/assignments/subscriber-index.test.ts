@@ -50,7 +50,7 @@ describe('with 100 nodes, 10 of them on a network', () => {
   });
 });
 
-test.each([{ publishIpv6: true }, { reservedPorts: ['22'] }, { ca: { consoleProxyKey: 'new' } }])(
+test.each([{ publishIpv6: false }, { reservedPorts: ['22'] }, { ca: { consoleProxyKey: 'new' } }])(
   'the cluster change %j affects every node',
   (change) => {
     const subscribers = new SubscriberIndex();

@@ -1,5 +1,4 @@
-import { isStatusStale, originServiceIdOf, sessionSupports, stopSettingsOf } from '@skep/model';
-import { needsIsolation } from '@skep/orchestrator';
+import { isStatusStale, originServiceIdOf, stopSettingsOf } from '@skep/model';
 import type { WireTask } from '@skep/wire';
 
 import type { AssignmentView } from './assignment-view.ts';
@@ -11,43 +10,15 @@ import { portCheckOf } from './task-traffic.ts';
 import { isAssigned, toWireTask } from './wire-objects.ts';
 
 /** Returns the assignment of a task, or nothing if the node must not run it. */
-export function desiredTask(
-  view: AssignmentView,
-  id: string,
-  { nodeId, sessionLevel }: { readonly nodeId: string; readonly sessionLevel: number },
-): DesiredObject | undefined {
+export function desiredTask(view: AssignmentView, id: string, nodeId: string): DesiredObject | undefined {
   const task = view.tx.get('task', id);
   if (task?.nodeId !== nodeId || !isAssigned(task)) {
     return undefined;
   }
-  // A node that was downgraded would start a sidecar on the default bridge.
-  if (task.targetTaskId !== undefined && !sessionSupports(sessionLevel, 'sidecars')) {
-    return undefined;
-  }
-  // It would not enforce a lease.
-  if (task.isLeased === true && !sessionSupports(sessionLevel, 'taskLeases')) {
-    return undefined;
-  }
   const service = view.tx.get('service', task.serviceId);
-  // It would also run an isolated task without its rules.
-  if (
-    !sessionSupports(sessionLevel, 'isolation') &&
-    service !== undefined &&
-    needsIsolation(view.tx, service)
-  ) {
-    return undefined;
-  }
-  const pinned = withRevisionDigest(view, task, sessionLevel);
-  const value = toWireTask(withPreflight(pinned, service, sessionLevel), {
-    service,
-    sessionLevel,
-  });
-  const portCheck = sessionSupports(sessionLevel, 'portReadiness')
-    ? portCheckOf(task, service, view.tx.cluster())
-    : undefined;
-  const egress = sessionSupports(sessionLevel, 'safeDefaults')
-    ? egressOf(view.tx.get('service', originServiceIdOf(task)))
-    : undefined;
+  const value = toWireTask(withPreflight(withRevisionDigest(view, task), service), service);
+  const portCheck = portCheckOf(task, service, view.tx.cluster());
+  const egress = egressOf(view.tx.get('service', originServiceIdOf(task)));
   const change = {
     op: 'put',
     kind: 'task',

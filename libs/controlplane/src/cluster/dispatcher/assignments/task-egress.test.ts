@@ -1,8 +1,9 @@
 import { defined } from '@skep/kernel';
-import { SESSION_LEVEL, levelOf, type Service, type Task } from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_MIN, type Service, type Task } from '@skep/model';
 import type { AssignmentChange } from '@skep/wire';
 import { expect, test } from 'vitest';
 
+import { PublishedState } from '../testing/published-state.ts';
 import { SampleState } from '../testing/sample-state.ts';
 import { AssignmentSet } from './assignment-set.ts';
 import { SubscriberIndex } from './subscriber-index.ts';
@@ -33,18 +34,31 @@ test('a deploy sends new limits to the node of a task that it does not replace',
 });
 
 test('a node that an upgrade has not reached gets no field that would end its session', () => {
-  const state = new SampleState();
+  const state = new PublishedState();
   state.apply({ kind: 'service', index: 1, value: 0 });
   state.apply({ kind: 'task', index: 1, value: 32 });
-  state.put('service', { ...state.view.get('service', 'service1')!, hasSafeDefaults: true });
+  state.put('service', {
+    ...state.view.get('service', 'service1')!,
+    hasSafeDefaults: true,
+    isQuarantined: true,
+  });
   [0, 1, 2, 3].forEach((index) => state.apply({ kind: 'node', index, value: 0 }));
   state.view.list('node').forEach((node) => state.put('node', { ...node, hasEncryptedLinks: true }));
   const task = state.view.list('task')[0]!;
   state.put('task', { ...task, status: { ...task.status, localData: ['/srv'] } });
-  const fields = (level: number) =>
-    new Set(JSON.stringify(state.assignmentsOf('n3', level)).match(/egress|hasEncryptedLinks|localData/g));
-  expect(fields(levelOf('safeDefaults'))).toEqual(new Set(['egress', 'hasEncryptedLinks', 'localData']));
-  expect(fields(levelOf('safeDefaults') - 1)).toEqual(new Set());
+  const receivers = [SESSION_LEVEL, SESSION_LEVEL_MIN].map((level) => {
+    const receiver = state.connect('n3', level);
+    state.pass(1000);
+    state.publisher.remove(receiver.session);
+    return receiver;
+  });
+  const [current, previous] = receivers.map(
+    ({ held }) =>
+      new Set(JSON.stringify([...held]).match(/egress|hasEncryptedLinks|localData|isQuarantined/g)),
+  );
+  expect(current).toEqual(new Set(['egress', 'hasEncryptedLinks', 'localData', 'isQuarantined']));
+  expect(previous).toEqual(new Set());
+  expect(receivers[1]?.held.get('policy:service1')).toMatchObject({ allowTo: [], nodePorts: [] });
 });
 
 const actor = { name: 'system', from: 'leader', via: 'system' } as const;
@@ -73,7 +87,7 @@ test.each<[string, Partial<Task>]>([
     changes.flatMap((each) =>
       each.op === 'put' && each.kind === 'task' ? [[each.value.serviceId, each.value.egress]] : [],
     );
-  const set = new AssignmentSet('n3', SESSION_LEVEL);
+  const set = new AssignmentSet('n3');
   expect(limitsIn(set.complete(state.assignments))).toEqual([['service1', { allowsMetadata: false }]]);
 
   const subscribers = new SubscriberIndex();

@@ -26,8 +26,8 @@ function taskWith(container: Partial<ContainerSpec>, more: Partial<Task> = {}): 
   };
 }
 
-function aliasesOf(task: Task, { networkId = 'front', sessionLevel = 8 } = {}, shared = new ChangeCache()) {
-  const change = shared.endpoint(`t1/${networkId}`, task, { networkId, node: NODE, sessionLevel })?.change;
+function aliasesOf(task: Task, { networkId = 'front' } = {}) {
+  const change = new ChangeCache().endpoint(`t1/${networkId}`, task, { networkId, node: NODE })?.change;
   return change?.kind === 'endpoint' ? change.value.aliases : 'no endpoint';
 }
 
@@ -41,30 +41,21 @@ test.each([
   expect(aliasesOf(taskWith(container))).toEqual(expected);
 });
 
-test('no host name is sent for the ingress network, for a stopping task or to an older agent', () => {
+test('no host name is sent for the ingress network or for a stopping task', () => {
   const task = taskWith({ hostname: 'db' });
   expect(aliasesOf(task, { networkId: 'ingress' })).toBeUndefined();
   expect(aliasesOf({ ...task, desiredState: 'shutdown' })).toBeUndefined();
-  const shared = new ChangeCache();
-  expect(aliasesOf(task, {}, shared)).toEqual(['db']);
-  expect(aliasesOf(task, { sessionLevel: 7 }, shared)).toBeUndefined();
+  expect(aliasesOf(task)).toEqual(['db']);
 });
 
-test('peer discovery is sent only to agents that know it', () => {
+test('a service is sent with peer discovery', () => {
   const spec = { name: 'zk', labels: { 'skep.peer-discovery': 'true' }, task: taskWith({}).spec };
   const service = { id: 's1', spec, endpoint: { mode: 'dnsrr', virtualIps: [] } } as unknown as Service;
-  const sent = [8, 9].map((sessionLevel) =>
-    toWireService(service, { networkIds: new Set(['front']), sessionLevel }),
-  );
-  expect(sent.map((one) => one !== undefined && 'hasPeerDiscovery' in one)).toEqual([false, true]);
+  expect(toWireService(service, { networkIds: new Set(['front']) })?.hasPeerDiscovery).toBe(true);
 });
 
-test('the names of a lost task are sent only to agents that know lost tasks', () => {
+test('the names of a lost task are sent', () => {
   const status = { state: 'running', atMs: 0, message: '' } as const;
   const task = taskWith({ hostname: 'db' }, { desiredState: 'shutdown', lostAtMs: 1, status });
-  const shared = new ChangeCache();
-  expect([10, 9].map((sessionLevel) => aliasesOf(task, { sessionLevel }, shared))).toEqual([
-    ['db'],
-    undefined,
-  ]);
+  expect(aliasesOf(task)).toEqual(['db']);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL, type Service, type Task } from '@skep/model';
+import { type Service, type Task } from '@skep/model';
 
 import { withPreflight } from './task-preflight.ts';
 
@@ -9,20 +9,19 @@ const NEW = { 'fluentd-address': 'new.test' };
 const specOf = (options: object) => ({ task: { logDriver: { name: 'fluentd', options } } });
 
 test.each([
-  ['a new receiver', 'updating', NEW, 2, SESSION_LEVEL, true],
-  ['the same receiver', 'updating', { ...OLD, tag: 'a' }, 2, SESSION_LEVEL, false],
-  ['an asynchronous receiver', 'updating', { ...NEW, 'fluentd-async': 'true' }, 2, SESSION_LEVEL, false],
-  ['a rollback', 'rollback_started', NEW, 2, SESSION_LEVEL, false],
-  ['a restart of the last good revision', 'paused', NEW, 1, SESSION_LEVEL, undefined],
-  ['a restart after the update', 'completed', NEW, 2, SESSION_LEVEL, undefined],
-  ['an older agent', 'updating', NEW, 2, 9, undefined],
-])('the checks for %s', (...[, state, options, specVersion, level, expected]) => {
+  ['a new receiver', 'updating', NEW, 2, true],
+  ['the same receiver', 'updating', { ...OLD, tag: 'a' }, 2, false],
+  ['an asynchronous receiver', 'updating', { ...NEW, 'fluentd-async': 'true' }, 2, false],
+  ['a rollback', 'rollback_started', NEW, 2, false],
+  ['a restart of the last good revision', 'paused', NEW, 1, undefined],
+  ['a restart after the update', 'completed', NEW, 2, undefined],
+])('the checks for %s', (...[, state, options, specVersion, expected]) => {
   const service = {
     spec: specOf(options),
     specVersion: 2,
     lastGood: { spec: specOf(OLD) },
     updateStatus: { state },
   };
-  const { preflight } = withPreflight({ specVersion } as Task, service as Service, level);
+  const { preflight } = withPreflight({ specVersion } as Task, service as Service);
   expect(preflight?.hasNewLogReceiver).toBe(expected);
 });

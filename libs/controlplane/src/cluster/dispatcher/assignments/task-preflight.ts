@@ -4,19 +4,14 @@ import {
   isUpdateUnfinished,
   liveSpecs,
   parseBooleanOption,
-  sessionSupports,
   type Service,
   type ServiceSpec,
 } from '@skep/model';
 import type { WireTask } from '@skep/wire';
 
 /** Requests the checks for a task of an update. Other tasks replace nothing that runs, and fail at their start, as in Docker. */
-export function withPreflight(task: WireTask, service: Service | undefined, sessionLevel: number): WireTask {
-  if (
-    service?.specVersion !== task.specVersion ||
-    !isUpdateUnfinished(service) ||
-    !sessionSupports(sessionLevel, 'preflight')
-  ) {
+export function withPreflight(task: WireTask, service: Service | undefined): WireTask {
+  if (service?.specVersion !== task.specVersion || !isUpdateUnfinished(service)) {
     return task;
   }
   const heldPorts = [service, ...liveSpecs(service)]

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL, type Service, type ServiceSpec, type Task } from '@skep/model';
+import { type Service, type ServiceSpec, type Task } from '@skep/model';
 
 import { aCluster } from '../../loops/testing/mini-cluster.ts';
 import { SampleState } from '../testing/sample-state.ts';
@@ -58,18 +58,18 @@ test.each<[string, Partial<Service>, number[]]>([
   ['an opt-out', { spec: { ...spec, labels: { ...spec.labels, 'skep.port-readiness': 'false' } } }, []],
 ])('the required ports in %s', (_, change, required) => {
   expect(portCheckOf(task, { ...service, ...change }, { portReadiness: true })?.required).toEqual(required);
-  expect(portCheckOf(task, { ...service, ...change }, {})).toBeUndefined();
+  expect(portCheckOf(task, { ...service, ...change }, { portReadiness: false })).toBeUndefined();
 });
 
 test('the networks and aliases of the last good revision stay', () => {
-  const node = { networkIds: new Set(['old', 'both']), sessionLevel: SESSION_LEVEL };
+  const node = { networkIds: new Set(['old', 'both']) };
   expect(toWireService(service, node)?.aliases).toEqual([
     { networkId: 'both', names: ['new', 'old'] },
     { networkId: 'old', names: ['web'] },
   ]);
 });
 
-test('an older agent receives none of the fields for port readiness', () => {
+test('an agent receives the fields for port readiness', () => {
   const cluster = new SampleState();
   cluster.apply({ kind: 'node', index: 0, value: 0 });
   cluster.put('cluster', { ...aCluster(), portReadiness: true });
@@ -77,11 +77,8 @@ test('an older agent receives none of the fields for port readiness', () => {
   cluster.put('service', service);
   cluster.put('task', task);
   const fields = ['portCheck', 'targets', 'isAwaitingPort', 'ranks', 'retriesRequests', 'listening'];
-  const sentTo = (level: number) => {
-    const text = JSON.stringify(cluster.assignmentsOf('n1', level));
-    return [...fields, 'expectedPorts'].filter((field) => text.includes(`"${field}"`));
-  };
-  expect([sentTo(SESSION_LEVEL), sentTo(9)]).toEqual([fields, []]);
+  const text = JSON.stringify(cluster.assignmentsOf('n1'));
+  expect([...fields, 'expectedPorts'].filter((field) => text.includes(`"${field}"`))).toEqual(fields);
 });
 
 const RUNNING = { state: 'running', atMs: 0, message: '' } as const;
@@ -97,7 +94,7 @@ test.each<[string, Partial<Task>, string[]]>([
   ['was a standby when it was lost', { ...LOST, status: { ...RUNNING, readiness: 'standby' } }, []],
 ])('the claims to traffic of a task with a readiness check that %s', (_, change, claims) => {
   const checked = { ...task, labels: { 'skep.readiness.command': 'ready' }, ...change };
-  const context = { networkId: 'ingress', node: undefined, service, sessionLevel: SESSION_LEVEL };
+  const context = { networkId: 'ingress', node: undefined, service };
   const text = JSON.stringify(new ChangeCache().endpoint('e', checked, context)?.change);
   expect(
     ['isServing', 'isLost', 'isAwaitingPort'].filter((field) => text.includes(`"${field}":true`)),

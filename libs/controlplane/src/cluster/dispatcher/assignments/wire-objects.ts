@@ -5,18 +5,14 @@ import {
   stopSettingsOf,
   evenPortsOf,
   hasPeerDiscovery,
-  ENCRYPTED_OPTION,
-  isEncryptedNetwork,
   isIpv6Pool,
   isLostTask,
   isTerminalState,
   originServiceIdOf,
   liveSpecs,
   withStopSettings,
-  sessionSupports,
   withoutReleaseSteps,
   type Attachment,
-  type ContainerSpec,
   type Network,
   type Node,
   type PortConfig,
@@ -63,17 +59,8 @@ export function toWireNetwork(network: Network): WireNetwork | undefined {
     isInternal: network.spec.internal === true,
     isIngress: network.spec.ingress === true,
     isAttachable: network.spec.attachable === true,
-    driverOpts: toWireDriverOpts(network.spec.driverOpts),
+    driverOpts: network.spec.driverOpts,
   });
-}
-
-/** Omits `encrypted=false`, because an older agent rejects the option with any value. */
-function toWireDriverOpts(driverOpts: WireNetwork['driverOpts']): WireNetwork['driverOpts'] {
-  if (driverOpts === undefined || isEncryptedNetwork(driverOpts)) {
-    return driverOpts;
-  }
-  const { [ENCRYPTED_OPTION]: _disabled, ...others } = driverOpts;
-  return others;
 }
 
 export const receivesTraffic = ({ status }: Node): boolean =>
@@ -100,12 +87,6 @@ export function ingressPortsOf(service: Service): PortConfig[] {
   const ports = service.endpoint?.ports ?? [];
   return ports.filter((port) => port.publishMode === 'ingress' && (port.publishedPort ?? 0) > 0);
 }
-
-const isAlsoInHostMode = ({ protocol, publishedPort }: PortConfig, ports: readonly PortConfig[]): boolean =>
-  ports.some(
-    (each) =>
-      each.publishMode === 'host' && each.protocol === protocol && each.publishedPort === publishedPort,
-  );
 
 /** Returns the networks and aliases of the current and the last good revision. */
 function networksOf(service: Service): { target: string; aliases: string[] }[] {
@@ -154,27 +135,22 @@ export function reachOf(service: Service): string[] {
   return [...new Set(networkIds)];
 }
 
-/** Converts a service for a node on `networkIds` with the given session level. Undefined if it is unreachable there. */
+/** Converts a service for a node on `networkIds`. Undefined if it is unreachable there. */
 export function toWireService(
   service: Service,
   {
     networkIds,
     ingressId,
-    sessionLevel,
   }: {
     readonly networkIds: ReadonlySet<string>;
     readonly ingressId?: string | undefined;
-    readonly sessionLevel: number;
   },
 ): WireService | undefined {
   const { endpoint } = service;
   if (endpoint === undefined) {
     return undefined;
   }
-  // An older agent cannot give a mesh port to a task that publishes it in host mode.
-  const ingressPorts = ingressPortsOf(service).filter(
-    (port) => sessionSupports(sessionLevel, 'preflight') || !isAlsoInHostMode(port, endpoint.ports),
-  );
+  const ingressPorts = ingressPortsOf(service);
   const joined = networksOf(service).filter(({ target }) => networkIds.has(target));
   const virtualIps = endpoint.virtualIps
     .filter(({ networkId }) => networkIds.has(networkId))
@@ -193,53 +169,26 @@ export function toWireService(
     mode: endpoint.mode,
     virtualIps,
     ingressPorts,
-    ...(evenPorts.length === 0 || !sessionSupports(sessionLevel, 'evenPorts') ? {} : { evenPorts }),
-    ...(liveSpecs(service).some(hasPeerDiscovery) && sessionSupports(sessionLevel, 'peerDiscovery')
-      ? { hasPeerDiscovery: true }
-      : {}),
+    ...(evenPorts.length === 0 ? {} : { evenPorts }),
+    ...(liveSpecs(service).some(hasPeerDiscovery) ? { hasPeerDiscovery: true } : {}),
     aliases: joined
       .filter(({ aliases }) => aliases.length > 0)
       .map(({ target, aliases }) => ({ networkId: target, names: aliases })),
   };
 }
 
-export function withoutMesh({ evenPorts: _evenPorts, ...service }: WireService): WireService {
-  return { ...service, ingressPorts: [] };
-}
-
-/** Converts a task for an agent with the given session level, with the service's current stop settings. */
-export function toWireTask(
-  stored: WireTask,
-  { service, sessionLevel }: { readonly service: Service | undefined; readonly sessionLevel: number },
-): WireTask {
-  // A node that was downgraded may have reported data and ports, and run sidecars before.
-  const status = sessionSupports(sessionLevel, 'safeDefaults')
-    ? stored.status
-    : defined<Task['status']>({ ...stored.status, localData: undefined });
-  const task = withoutManagerFields(
-    sessionSupports(sessionLevel, 'portReadiness')
-      ? { ...stored, status }
-      : defined({
-          ...stored,
-          awaitedSidecars: undefined,
-          status: defined({ ...status, ports: undefined, readiness: undefined }),
-        }),
-  );
-  const { networks } = task.spec;
+/** Converts a task for its agent, with the service's current stop settings. */
+export function toWireTask(stored: WireTask, service: Service | undefined): WireTask {
+  const task = withoutManagerFields(stored);
   const container = withoutReleaseSteps(task.spec.container);
   const ended =
     service === undefined
       ? container
       : withStopSettings(container, stopSettingsOf(service.spec.task.container));
-  if (sessionSupports(sessionLevel, 'hostAccess')) {
-    return { ...task, serviceId: originServiceIdOf(task), spec: { ...task.spec, container: ended } };
-  }
-  const joined = networks?.map(({ ipv4Address: _ofService, ...network }) => network);
-  const known = defined<Task['spec']>({ ...task.spec, networks: joined, container: withoutNewFields(ended) });
-  return { ...task, spec: known };
+  return { ...task, serviceId: originServiceIdOf(task), spec: { ...task.spec, container: ended } };
 }
 
-/** A lost task gets the desired state `ready`, with which an agent of any version neither stops nor starts a container. */
+/** A lost task gets the desired state `ready`, with which an agent neither stops nor starts a container. */
 function withoutManagerFields(stored: WireTask): WireTask {
   const {
     loop: _loop,
@@ -251,11 +200,6 @@ function withoutManagerFields(stored: WireTask): WireTask {
     ...task
   } = stored;
   return isLostTask(stored) ? { ...task, desiredState: 'ready' } : task;
-}
-
-function withoutNewFields(container: ContainerSpec): ContainerSpec {
-  const { domainname: _name, hostAccess: _access, tuning: _tuning, hooks: _hooks, ...rest } = container;
-  return rest;
 }
 
 export function endpointId(taskId: string, networkId: string): string {
@@ -289,7 +233,7 @@ export function toWireEndpoint(task: Task, networkId: string): WireEndpoint | un
 /** Like {@link toWireEndpoint}, for a standalone container. Its names resolve while it runs. */
 export function toAttachedEndpoint(
   { id, name, nodeId, isRunning, containerId, networks }: Attachment,
-  { networkId, sessionLevel }: { readonly networkId: string; readonly sessionLevel: number },
+  networkId: string,
 ): WireEndpoint | undefined {
   const attachment = networks.find((candidate) => candidate.networkId === networkId);
   const address = attachment?.addresses[0];
@@ -305,8 +249,6 @@ export function toAttachedEndpoint(
     networkId,
     address: addressOf(address),
     isServing: isRunning,
-    ...(!sessionSupports(sessionLevel, 'endpointAliases')
-      ? {}
-      : { aliases: [containerId.slice(0, 12), ...(attachment?.aliases ?? [])] }),
+    aliases: [containerId.slice(0, 12), ...(attachment?.aliases ?? [])],
   };
 }

@@ -4,6 +4,7 @@ import { SampleState } from '../testing/sample-state.ts';
 
 test('a node with encrypted links gets all keys, and the others only get its key', () => {
   const state = new SampleState();
+  state.apply({ kind: 'cluster', index: 0, value: 0 });
   [33, 34, 43].forEach((value, index) => state.apply({ kind: 'node', index, value }));
   const summaryOf = (nodeId: string): string[] =>
     state

@@ -1,5 +1,5 @@
 import { errorMessage, isDeepEqual, type Clock, type Timers } from '@skep/kernel';
-import { conditionOf, sessionSupports, type Node } from '@skep/model';
+import { conditionOf, type Node } from '@skep/model';
 import { withClone } from '@skep/orchestrator/control/node-clones';
 import { encodeFrame, type ManagerMessage } from '@skep/wire';
 
@@ -35,7 +35,6 @@ interface Sessions {
 interface Applicant {
   readonly channel: Channel;
   readonly nodeId: string;
-  readonly level: number;
 }
 
 /**
@@ -114,7 +113,7 @@ export class CloneGuard {
     return open();
   }
 
-  /** Agents of every version respond to a request for the logs of an unknown task, with an error. */
+  /** An agent responds to a request for the logs of an unknown task, with an error. */
   #probe(session: AgentSession): Promise<boolean> {
     const timeoutMs = Math.min(PROBE_MS, (this.#ports.view(gracePeriodMs) * 2) / 3);
     this.#sessions.keepAlive(session.nodeId);
@@ -147,11 +146,9 @@ export class CloneGuard {
     );
   }
 
-  #refuse({ channel, nodeId, level }: Applicant, addr: string, isConfirmed: boolean): void {
+  #refuse({ channel, nodeId }: Applicant, addr: string, isConfirmed: boolean): void {
     const cloneAddr = channel.remoteAddress;
-    if (sessionSupports(level, 'nodeConditions')) {
-      channel.send(encodeFrame({ t: 'cloned', addr, cloneAddr } satisfies ManagerMessage));
-    }
+    channel.send(encodeFrame({ t: 'cloned', addr, cloneAddr } satisfies ManagerMessage));
     channel.close(CLOSE_POLICY, `this node is already connected from ${addr}`);
     const node = this.#node(nodeId);
     const isListed = cloneAddresses(node).includes(cloneAddr);

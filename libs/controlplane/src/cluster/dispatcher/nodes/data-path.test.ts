@@ -37,15 +37,12 @@ test('a silent peer is a failure only if it probes, and a repeated report writes
 });
 
 test.each([
-  ['the same address', undefined, '9', true],
-  ['another address', '10.9.9.9', '9', undefined],
-  ['an older version', undefined, '8', undefined],
-])('a new session with %s', (_title, addr, level, expected) => {
+  ['the same address', undefined, true],
+  ['another address', '10.9.9.9', undefined],
+])('a new session with %s', (_title, addr, expected) => {
   const { cluster, node, report } = setUp();
   const { description, status } = report('n1', CLEAN);
-  const engine = { version: '1', labels: { 'skep.session-level': level } };
-  const described = { ...(description as NonNullable<Node['description']>), engine };
-  const hello = { t: 'hello', v: 1, description: described } as const;
+  const hello = { t: 'hello', v: 1, description: description! } as const;
   cluster.run((tx) => registerNode(tx, { nodeId: 'n1', hello, remoteAddress: addr ?? status.addr }));
   expect(node('n1').status.isDataPathProbed).toBe(expected);
 });

@@ -10,7 +10,7 @@ import { systemContext } from './node-status.ts';
 import type { NodeUpdatePorts } from './node-update-ports.ts';
 
 /** Kinds that the leader observes. An agent can neither raise nor clear them. */
-export const LEADER_KINDS: ReadonlySet<string> = new Set([...DATA_PATH_CONDITIONS, 'cloned']);
+const LEADER_KINDS: ReadonlySet<string> = new Set([...DATA_PATH_CONDITIONS, 'cloned']);
 
 /** Replaces the conditions of the kinds in scope. A condition that persists keeps its start time. Records an event per transition. */
 export function replaceConditions(

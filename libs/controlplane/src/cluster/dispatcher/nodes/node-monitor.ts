@@ -1,6 +1,6 @@
 import { errorMessage, every, type Clock, type Timers } from '@skep/kernel';
-import { failoverSettingsOf, sessionSupports, supports } from '@skep/model';
-import { canDeferFailover, failoverStageOf, planFailover, type Absence, type Hold } from '@skep/orchestrator';
+import { failoverSettingsOf } from '@skep/model';
+import { failoverStageOf, planFailover, type Absence, type Hold } from '@skep/orchestrator';
 import { isInstalling } from '@skep/orchestrator/control/upgrade';
 import { ENTRY_CHANGES_MAX, type ReadTx, type WriteTx } from '@skep/store';
 import { PINGED_PEERS_MAX, type ManagerMessage } from '@skep/wire';
@@ -21,7 +21,7 @@ interface MonitorPorts extends NodeUpdatePorts {
 
 interface MonitoredSessions {
   readonly timers: Timers;
-  readonly byNode: ReadonlyMap<string, { readonly level: number; post(message: ManagerMessage): void }>;
+  readonly byNode: ReadonlyMap<string, { post(message: ManagerMessage): void }>;
   readonly timedOut: (nodeId: string) => void;
 }
 
@@ -156,19 +156,11 @@ export class NodeMonitor {
       return;
     }
     this.#pingedAtMs = this.#nowMs;
-    const targets = this.#ports
-      .view((tx) => [...silent].filter((id) => supports(tx.get('node', id), 'peerPings')))
-      .slice(0, PINGED_PEERS_MAX);
-    if (targets.length === 0) {
-      return;
-    }
-    const candidates = new Map(
-      [...this.#sessions.byNode].filter(
-        ([id, { level }]) => !silent.has(id) && sessionSupports(level, 'peerPings'),
-      ),
-    );
-    for (const [id, nodeIds] of this.#witnesses.assign(targets, [...candidates.keys()])) {
-      candidates.get(id)?.post({ t: 'pingPeers', nodeIds });
+    const { byNode } = this.#sessions;
+    const targets = [...silent].slice(0, PINGED_PEERS_MAX);
+    const candidates = [...byNode.keys()].filter((id) => !silent.has(id));
+    for (const [id, nodeIds] of this.#witnesses.assign(targets, candidates)) {
+      byNode.get(id)?.post({ t: 'pingPeers', nodeIds });
     }
   }
 
@@ -177,11 +169,7 @@ export class NodeMonitor {
     const plan = planFailover({
       absences,
       present: { total: this.liveness.size, late },
-      settings: this.#ports.view((tx) =>
-        canDeferFailover(tx)
-          ? failoverSettingsOf(tx.cluster())
-          : { disconnectTimeoutMs: 0, holdTimeoutMs: 0 },
-      ),
+      settings: this.#ports.view((tx) => failoverSettingsOf(tx.cluster())),
       hold: this.#hold,
       nowMs: this.#nowMs,
     });

@@ -1,12 +1,9 @@
 import { SwarmError, defined, hostOf, parseIp } from '@skep/kernel';
-import { supports, type Node } from '@skep/model';
+import { type Node } from '@skep/model';
 import { interfaceAddressesOf } from '@skep/model/node-addresses';
-import { canStoreNatAddresses } from '@skep/orchestrator';
 import { encryptedLinksOf } from '@skep/orchestrator/control/network-links';
 import type { WriteTx } from '@skep/store';
 import { type AgentMessage } from '@skep/wire';
-
-import { LEADER_KINDS } from './node-conditions.ts';
 
 export type Hello = Extract<AgentMessage, { t: 'hello' }>;
 
@@ -36,14 +33,11 @@ export function registerNode(
       addr,
       sinceMs: wasReady ? (node.status.sinceMs ?? tx.nowMs) : tx.nowMs,
       isDataPathProbed: isProbeResultValid(node, hello, addr) ? node.status.isDataPathProbed : undefined,
-      conditions: retainedConditions(node, hello),
+      conditions: node.status.conditions,
     }),
     dataPathAddr: hello.dataPathAddr === addr ? undefined : hello.dataPathAddr,
     hasEncryptedLinks: encryptedLinksOf(tx, node, hello.dataPathAddr ?? hostOf(addr)),
-    natAddr:
-      remoteAddress !== node.natAddr && isTranslated(hello, remoteAddress) && canStoreNatAddresses(tx)
-        ? remoteAddress
-        : node.natAddr,
+    natAddr: isTranslated(hello, remoteAddress) ? remoteAddress : node.natAddr,
     sessionEpoch,
   });
   tx.update('node', registered);
@@ -75,16 +69,5 @@ function isTranslated(hello: Hello, remoteAddress: string): boolean {
  * it.
  */
 function isProbeResultValid({ status, dataPathAddr }: Node, hello: Hello, addr: string): boolean {
-  return (
-    status.state === 'ready' &&
-    (dataPathAddr ?? status.addr) === (hello.dataPathAddr ?? addr) &&
-    supports(hello, 'dataPathProbes')
-  );
-}
-
-/** An agent that was downgraded would never clear the conditions that it reported before. */
-function retainedConditions({ status }: Node, { description }: Hello): Node['status']['conditions'] {
-  const canReport = supports({ description }, 'nodeConditions');
-  const retained = status.conditions?.filter(({ kind }) => canReport || LEADER_KINDS.has(kind));
-  return retained?.length === 0 ? undefined : retained;
+  return status.state === 'ready' && (dataPathAddr ?? status.addr) === (hello.dataPathAddr ?? addr);
 }

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 
-import { SESSION_LEVEL, levelOf } from '@skep/model';
+import { SESSION_LEVEL } from '@skep/model';
 import { AssignmentsAssembler, ManagerMessage, decodeFrame, type Assignments } from '@skep/wire';
 import { expect, test, vi } from 'vitest';
 
@@ -10,11 +10,10 @@ import { ChangeCache } from '../assignments/change-cache.ts';
 import { SampleState } from '../testing/sample-state.ts';
 import { AgentSession } from './agent-session.ts';
 
-const OLD_LEVEL = levelOf('ingressProxy');
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
 
 /** A session of node n2 whose agent reads only in `drain`. */
-function connect(cluster: SampleState, level = SESSION_LEVEL) {
+function connect(cluster: SampleState) {
   const link = { queuedBytes: 0, queuedBytesMax: 0, frameBytesMax: 0, totalBytes: 0 };
   const messages: ManagerMessage[] = [];
   const send = (frame: Uint8Array): boolean => {
@@ -32,7 +31,7 @@ function connect(cluster: SampleState, level = SESSION_LEVEL) {
     sessionId: 's',
     epoch: 1,
     certificateRole: 'worker',
-    level,
+    level: SESSION_LEVEL,
   });
   const feeds = new AssignmentFeeds();
   const flush = (): void => {
@@ -97,46 +96,6 @@ test('users that 960 routes share are sent once', () => {
   ]);
 });
 
-test('an older agent gets the users with each route, and nothing that it does not know', () => {
-  const { messages, drain } = connect(withSharedUsers(1), OLD_LEVEL);
-  expect(routesIn(drain()).map(({ userDigests }) => userDigests?.length)).toEqual(range(32).map(() => 1000));
-  expect(/"(users|usersId|assignmentsPart)"/.test(JSON.stringify(messages))).toBe(false);
-});
-
-test.each<[Record<string, string>, string[][]]>([
-  [{ compress: 'true', hsts: 'true' }, [[], []]],
-  [{ maintenance: 'true' }, [['none'], []]],
-  [{ 'forward-auth': 'c.test', 'forward-auth-path': '/' }, [['none'], []]],
-  [{ 'forward-auth': 'c.test', 'forward-auth-path': '/', 'forward-auth-headers': 'a' }, [['none'], ['none']]],
-])('an older agent gets no middleware, and no open route that depends on it: %j', (options, allowLists) => {
-  const cluster = withSharedUsers(1);
-  const labels = Object.entries(options).map(([name, value]) => [`skep.domain.${name}`, value] as const);
-  for (const { id, spec } of cluster.view.list('service')) {
-    const routeLabels = {
-      'skep.domain': 'a.test/Admin',
-      'skep.domain-b': 'b.test',
-      ...Object.fromEntries(labels),
-    };
-    cluster.run((tx) => tx.patch('service', id, { spec: { ...spec, labels: routeLabels } }));
-  }
-  const routes = routesIn(connect(cluster, OLD_LEVEL).drain());
-  expect(routes.map(({ allow }) => allow)).toEqual(allowLists);
-  expect(JSON.stringify(routes)).not.toMatch(/compress|hsts|maintenance|forward|spelling/);
-});
-
-test('an older agent gets all routes first, closed, if their users exceed a frame', () => {
-  const { link, drain } = connect(withSharedUsers(8), OLD_LEVEL);
-  const updates = drain();
-  const guards = (some: Assignments[]) =>
-    routesIn(some).map((route) => [route.basicAuth, route.userDigests?.length]);
-  expect(guards(updates.slice(0, 1))).toEqual(range(256).map(() => ['s', undefined]));
-  expect(guards(updates.slice(1))).toEqual(range(256).map(() => ['s', 1000]));
-  expect(updates.slice(1).map(({ appliesTo }) => appliesTo)).toEqual(
-    updates.slice(0, -1).map(({ resultsIn }) => resultsIn),
-  );
-  expect(link.queuedBytesMax).toBeLessThan(3 * HIGH_WATER_BYTES);
-});
-
 test('tasks with large specs are encoded as the agent reads them, and arrive as one update', () => {
   const cluster = new SampleState();
   range(80).forEach((index) => cluster.apply({ kind: 'task', index, value: 1 }));
@@ -156,7 +115,7 @@ test('tasks with large specs are encoded as the agent reads them, and arrive as 
 test('acknowledgements and assignments overtake the data of many streams', () => {
   const { session, link, messages, drain } = connect(new SampleState());
   range(100).forEach(() =>
-    session.streams.open({ kind: 'loadVolume', name: 'v' }).send({ data: new Uint8Array(65_536) }),
+    session.streams.open({ kind: 'loadImage' }).send({ data: new Uint8Array(65_536) }),
   );
   session.ackHeartbeat();
   drain();

@@ -1,4 +1,4 @@
-import { sessionSupports, type NodeRole } from '@skep/model';
+import { type NodeRole } from '@skep/model';
 import {
   encodeAssignments,
   encodeFrame,
@@ -15,7 +15,6 @@ import type { ChangedObject, AssignmentView } from '../assignments/assignment-vi
 import { FeedReader } from '../assignments/feed-reader.ts';
 import { runsProxy } from '../assignments/proxy-assignments.ts';
 import { FrameQueue } from './frame-queue.ts';
-import { splitLegacyUpdate } from './legacy-updates.ts';
 import { SessionStreams } from './session-streams.ts';
 
 /** The maximum number of changes queued for a slow agent. Beyond it, the agent gets a complete assignment set. */
@@ -38,6 +37,7 @@ export class AgentSession {
   readonly #channel: Channel;
   readonly #assignments: AssignmentSet;
   readonly #reader: FeedReader;
+  readonly #level: number;
   /** Bulk data waits in these queues, and all other messages overtake it. */
   readonly #assignmentFrames: FrameQueue;
   readonly #streamFrames: FrameQueue;
@@ -50,8 +50,6 @@ export class AgentSession {
   #sentRole: NodeRole;
   #sentManagers = '';
   #sentIntervalMs = 0;
-  /** The agent's protocol level. See `sessionLevelOf`. */
-  readonly level: number;
 
   constructor(options: {
     readonly channel: Channel;
@@ -69,8 +67,8 @@ export class AgentSession {
     this.epoch = options.epoch;
     this.certificateRole = options.certificateRole;
     this.#sentRole = options.certificateRole;
-    this.level = options.level;
-    this.#assignments = new AssignmentSet(options.nodeId, options.level);
+    this.#level = options.level;
+    this.#assignments = new AssignmentSet(options.nodeId);
     this.#reader = new FeedReader(options.nodeId, options.level, options.holds);
     this.#assignmentFrames = new FrameQueue(options.channel);
     this.#streamFrames = new FrameQueue(options.channel);
@@ -142,10 +140,7 @@ export class AgentSession {
     if (!this.#channel.isOpen || !this.#assignmentFrames.flush()) {
       return true;
     }
-    const feed = feeds.of(view, {
-      sessionLevel: this.level,
-      runsProxy: runsProxy(view, this.nodeId, this.level),
-    });
+    const feed = feeds.of(view, runsProxy(view, this.nodeId));
     if (!feed.build(view)) {
       return false;
     }
@@ -182,19 +177,17 @@ export class AgentSession {
     }
   }
 
-  /** Sets the usage reporting interval, if the agent supports it. */
+  /** Sets the usage reporting interval. */
   setUsageInterval(everyMs: number): void {
-    if (sessionSupports(this.level, 'usageInterval') && everyMs !== this.#sentIntervalMs) {
+    if (everyMs !== this.#sentIntervalMs) {
       this.#sentIntervalMs = everyMs;
       this.post({ t: 'measure', everyMs });
     }
   }
 
-  /** Notifies the agent to poll for upgrade instructions, if it supports them. */
+  /** Notifies the agent to poll for upgrade instructions. */
   notifyUpgrade(): void {
-    if (sessionSupports(this.level, 'selfUpgrade')) {
-      this.post({ t: 'upgrade' });
-    }
+    this.post({ t: 'upgrade' });
   }
 
   /** Records the manager list that the welcome message contained. */
@@ -212,16 +205,15 @@ export class AgentSession {
     this.streams.closeAll('the connection to the node was lost');
   }
 
-  #send({ shared }: AssignmentView, { changes: all, ...first }: Omit<Assignments, 't' | 'resultsIn'>): void {
-    const hasParts = sessionSupports(this.level, 'assignmentParts');
-    for (const [index, changes] of (hasParts ? [all] : splitLegacyUpdate(all)).entries()) {
-      const base = index === 0 ? first : { mode: 'incremental' as const, appliesTo: this.#version };
-      this.#sequence += 1;
-      this.#version = `${this.sessionId}.${String(this.#sequence)}${this.#reader.versionSuffix()}`;
-      const update = { ...base, resultsIn: this.#version, changes };
-      this.#assignmentFrames.push(
-        encodeAssignments(update, (change) => shared.encode(change), hasParts ? PART_BYTES : Infinity),
-      );
-    }
+  #send({ shared }: AssignmentView, update: Omit<Assignments, 't' | 'resultsIn'>): void {
+    this.#sequence += 1;
+    this.#version = `${this.sessionId}.${String(this.#sequence)}${this.#reader.versionSuffix()}`;
+    this.#assignmentFrames.push(
+      encodeAssignments(
+        { ...update, resultsIn: this.#version },
+        (change) => shared.encode(change, this.#level),
+        PART_BYTES,
+      ),
+    );
   }
 }

@@ -12,6 +12,7 @@ import { SampleState } from './sample-state.ts';
 /** The agent's end of a session. */
 export class Receiver {
   readonly session: AgentSession;
+  readonly level: number;
   /** The assignments, by `kind:id`. */
   readonly held: Map<string, unknown>;
   updates: Assignments[] = [];
@@ -21,6 +22,7 @@ export class Receiver {
 
   /** With `former`, it is the next session of the same agent. */
   constructor(nodeId: string, level: number, former?: Receiver) {
+    this.level = level;
     this.held = new Map(former?.held);
     this.#version = former && former.#version;
     const channel = { isOpen: true, send: (frame) => this.#receive(frame) } as Channel;
@@ -95,9 +97,9 @@ export class PublishedState extends SampleState {
   }
 
   /** Replaces a session with the next one of the same agent. */
-  reconnect(former: Receiver): Receiver {
+  reconnect(former: Receiver, level: number = former.level): Receiver {
     this.publisher.remove(former.session);
-    return this.#open(new Receiver(former.session.nodeId, former.session.level, former));
+    return this.#open(new Receiver(former.session.nodeId, level, former));
   }
 
   #open(receiver: Receiver): Receiver {

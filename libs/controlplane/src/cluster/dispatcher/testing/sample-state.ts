@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, WIREGUARD_LABEL } from '@skep/model';
+import { SESSION_LEVEL_LABEL, WIREGUARD_LABEL } from '@skep/model';
 import type { Attachment, Certificate, Cluster, Network, Node, Service, Task, TaskState } from '@skep/model';
 import type { StoreEvent, Kind, NewObject, ObjectOf } from '@skep/store';
 import type { AssignmentChange } from '@skep/wire';
@@ -40,16 +40,13 @@ export class SampleState extends MemoryState {
   }
 
   /** Computes all assignments of a node from scratch. */
-  assignmentsOf(nodeId: string, sessionLevel: number = SESSION_LEVEL): AssignmentChange[] {
+  assignmentsOf(nodeId: string): AssignmentChange[] {
     const view = this.assignments;
-    const feed = new AssignmentFeeds().of(view, {
-      sessionLevel,
-      runsProxy: runsProxy(view, nodeId, sessionLevel),
-    });
+    const feed = new AssignmentFeeds().of(view, runsProxy(view, nodeId));
     while (!feed.build(view)) {
       // Each step adds some objects.
     }
-    return [...feed.log.all(nodeId), ...new AssignmentSet(nodeId, sessionLevel).complete(view)];
+    return [...feed.log.all(nodeId), ...new AssignmentSet(nodeId).complete(view)];
   }
 
   /** Creates or replaces an object. */

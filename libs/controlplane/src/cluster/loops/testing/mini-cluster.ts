@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 
 import { defined } from '@skep/kernel';
 import {
+  DEFAULT_CLUSTER_SETTINGS,
   compareTaskStates,
   defaultClusterSpec,
   isLostTask,
@@ -272,8 +273,14 @@ function stoppedState(task: Task): { state: TaskState; inMs: number } | undefine
   return isTerminalState(task.status.state) ? undefined : { state: 'shutdown', inMs: 50 };
 }
 
+/** A cluster without reservations and release safeguards. A test turns on what it examines. */
 export function aCluster(): NewObject<Cluster> {
   return {
+    ...DEFAULT_CLUSTER_SETTINGS,
+    portReadiness: false,
+    startFirst: false,
+    pinDigests: false,
+    systemReserved: { nanoCpus: 0, memoryBytes: 0 },
     id: 'cluster',
     spec: defaultClusterSpec(),
     ca: { certificatePem: '', keyPem: '', fingerprint: '' },

@@ -2,10 +2,10 @@ import { defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { DataClock } from '@skep/model';
 
 import type { ArchiveHead } from '../format/backup-file.ts';
+import { isTarCopyComplete } from '../migrations/tar-copies.ts';
+import { tarCopies } from '../migrations/tar-names.ts';
 import { isDataLoss, type ArchiveFiles } from './archive-files.ts';
 import { dataFilesOf, headFileName, headNames, scopeOfDataFile, type CopyId } from './archive-names.ts';
-import { isTarCopyComplete } from './tar-copies.ts';
-import { tarCopies } from './tar-names.ts';
 
 /** A copy of a volume in the backup destination. */
 export interface ArchivedVolume {
@@ -87,7 +87,7 @@ async function readHeads(
   return copies;
 }
 
-/** After a downgrade, the destination can hold copies in a newer format. */
+/** The destination can hold copies that a newer version wrote. */
 function assertUnreadable(error: unknown): undefined {
   if (!isDataLoss(error) && !isSwarmError(error, 'unimplemented')) {
     throw error;

@@ -29,7 +29,6 @@ export function scopeOf({ kind, name }: Pick<CopyId, 'kind' | 'name'>): string {
   return `${kind}~${nameSegment(name)}`;
 }
 
-/** No name in this module matches a pattern of 0.2.0, so a manager of that version never deletes these files. */
 export function headFileName(copy: CopyId): string {
   return `${copy.backup}~${nameSegment(copy.node)}~${scopeOf(copy)}.head`;
 }

@@ -1,7 +1,7 @@
+import { tarCopies } from '../migrations/tar-names.ts';
 import { copyKey, type ArchivedVolume } from './archive-catalog.ts';
 import { headerOf, isDataLoss, type ArchiveFiles } from './archive-files.ts';
 import { dataFileName, dataFilesOf, headFileName, headNames, scopeOfDataFile } from './archive-names.ts';
-import { tarCopies } from './tar-names.ts';
 
 /** What a prune deletes. Every other copy stays. */
 export interface PruneRequest {

@@ -5,10 +5,9 @@ import { CHUNK_BYTES, type TreeEntry } from '@skep/wire';
 
 import type { BackupStamp } from './archive-files.ts';
 import type { CopyId } from './archive-names.ts';
+import { inPieces } from './in-pieces.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
-import { inPieces } from './tar-copies.ts';
 import type { ArchivePorts } from './volume-saver.ts';
-import { supportsSnapshots } from './volume-selection.ts';
 
 const ROOT: TreeEntry = {
   path: '',
@@ -39,10 +38,6 @@ export async function saveImage(
   const errors: string[] = [];
   for (const nodeId of nodeIds) {
     const title = ports.view((tx) => nodeTitle(tx, nodeId));
-    if (!ports.view((tx) => supportsSnapshots(tx, nodeId))) {
-      errors.push(`${title}: upgrade Skep on this node to back up its images`);
-      continue;
-    }
     try {
       return await SnapshotWriter.use(ports.files, { sources: [copy], stamp }, (writer) =>
         writeArchive(writer, copy.name, ports.client.read(nodeId, { kind: 'saveImage', image: copy.name })),

@@ -1,7 +1,7 @@
+import { tarCopies } from '../migrations/tar-names.ts';
 import { headerOf, isDataLoss, type ArchiveFiles } from './archive-files.ts';
 import { dataFilesOf, headNames } from './archive-names.ts';
 import { progressTitle } from './pack-writer.ts';
-import { tarCopies } from './tar-names.ts';
 
 /**
  * Copies the files of a backup to another destination, each head after its packs. A pack that the target already has is

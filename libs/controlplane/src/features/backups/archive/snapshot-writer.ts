@@ -110,11 +110,8 @@ export class SnapshotWriter {
     await this.#packs.flush();
   }
 
-  /**
-   * Writes the manifest and then the head of one copy. Call {@link finish} first. Without `origin`, the head also has no
-   * clock, so that 0.3.0 can read it.
-   */
-  async commit(name: string, origin?: CopyOrigin): Promise<CommittedCopy> {
+  /** Writes the manifest and then the head of one copy. Call {@link finish} first. */
+  async commit(name: string, origin: CopyOrigin = {}): Promise<CommittedCopy> {
     const target = this.#targetNamed(name);
     const summary = this.#summaries.get(target);
     if (summary === undefined) {
@@ -127,7 +124,7 @@ export class SnapshotWriter {
       const { id, bytes } = this.#packs.pack(number);
       return [id, usedBytes, bytes];
     });
-    const identity = { dataId: summary.dataId, ...(origin && defined({ ...origin, clock: summary.clock })) };
+    const identity = { dataId: summary.dataId, ...defined({ ...origin, clock: summary.clock }) };
     const head: ArchiveHead = {
       type: 'head',
       ...target.copy,

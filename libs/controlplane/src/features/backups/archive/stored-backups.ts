@@ -145,7 +145,7 @@ export function copiesOf(
 
 export interface StoredBackup extends BackupStatus {
   readonly state: BackupState;
-  /** Without a status file, as up to 0.3.0, `state` only means that no listed file is missing. */
+  /** Without a status file, `state` only means that no listed file is missing. */
   readonly hasStatus: boolean;
   readonly hasStateFile: boolean;
   readonly copies: readonly ArchivedVolume[];

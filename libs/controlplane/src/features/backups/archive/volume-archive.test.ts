@@ -6,9 +6,9 @@ import { describe, expect, test } from 'vitest';
 import { testSize } from '@skep/kernel/testing';
 import { CHUNK_BYTES, type TreeRecord } from '@skep/wire';
 
+import { tarCopies } from '../migrations/tar-names.ts';
 import { listImages, listVolumes } from './archive-catalog.ts';
 import { listStoredBackups } from './stored-backups.ts';
-import { tarCopies } from './tar-names.ts';
 import { ArchiveFixture, STAMP, backupOf } from './testing/archive-fixture.ts';
 import { digestOf, entryOf, treeOf, type FakeTree } from './testing/fake-node.ts';
 
@@ -65,7 +65,7 @@ describe('saving and restoring', () => {
     const copy = { ...origin, backup: backupOf(1), dataId: 'd1', format: 'chunks' } as const;
     expect(await listVolumes(fixture.open({ passphrase: '' }).files)).toEqual([copy]);
     await archive.check(backupOf(1), result);
-    expect(await archive.stage(copy, TARGET)).toEqual({ labels: { owner: 'shop' }, needsCommit: true });
+    expect(await archive.stage(copy, TARGET)).toEqual({ labels: { owner: 'shop' } });
     expect(digestOf(fixture.node.staged.get('restored'))).toEqual(digestOf(everyKindOfEntry()));
   });
 
@@ -167,7 +167,7 @@ describe('saving and restoring', () => {
     expect(await fixture.restore(2, 'data', 'h2')).toEqual(digestOf(tree));
   });
 
-  test('file names are short, differ in more than case, and match no pattern of 0.2.0', async () => {
+  test('file names are short, differ in more than case, and look like no state file or tar copy', async () => {
     const fixture = new ArchiveFixture();
     const names = ['Data', 'data', `${'v'.repeat(254)}1`, `${'v'.repeat(254)}2`];
     for (const name of names) {
@@ -349,25 +349,15 @@ describe('prune', () => {
 describe('compatibility', () => {
   const copy = { backup: backupOf(1), node: 'h1', name: 'data', format: 'tar' } as const;
 
-  test('files written by 0.2.0 are listed, checked and restored on new and old agents', async () => {
+  test('files written by 0.2.0 are listed, checked and restored', async () => {
     const fixture = withStoredFiles('format-2.json');
     const { archive, storage } = fixture;
-    const old = fixture.addNode('n2', 'h2', { level: 8 });
     const record = { volumes: [{ node: 'h1', name: 'data', sizeBytes: 24 }] };
     expect(await listVolumes(archive.files)).toEqual([copy]);
     await archive.check(copy.backup, record);
-    expect(await archive.stage(copy, TARGET)).toEqual({ labels: {}, needsCommit: true });
-    expect(await archive.stage(copy, { ...TARGET, nodeId: 'n2' })).toEqual({
-      labels: {},
-      needsCommit: false,
-    });
-    expect([...fixture.node.requests, ...old.requests]).toMatchObject([
-      { format: 'tar' },
-      { kind: 'loadVolume' },
-    ]);
-    expect([...fixture.node.loaded, ...old.loaded].map(String)).toEqual(
-      Array(2).fill('written by version 0.2.0'),
-    );
+    expect(await archive.stage(copy, TARGET)).toEqual({ labels: {} });
+    expect(fixture.node.requests).toMatchObject([{ format: 'tar' }]);
+    expect(fixture.node.loaded.map(String)).toEqual(['written by version 0.2.0']);
 
     storage.files.delete(storage.named('000001')[0] ?? '');
     expect(await listVolumes(archive.files)).toMatchObject([{ isDamaged: true }]);
@@ -387,17 +377,5 @@ describe('compatibility', () => {
       { hasStatus: true, isManual: true, copies: [{ dataId: 'd1', clock: { a: 3, b: 1 } }] },
     ]);
     expect(await withStoredFiles('format-4.json').restore(1)).toEqual(digestOf(everyKindOfEntry()));
-  });
-
-  test('an old agent sends a tar archive and cannot restore chunks', async () => {
-    const fixture = new ArchiveFixture();
-    fixture.addNode('n1', 'h1', { level: 8 }).volumes.set('data', treeOf({}));
-    const result = await fixture.save(1);
-    expect(result.volumes).toEqual([
-      { node: 'h1', name: 'data', sizeBytes: 11, uploadedBytes: expect.any(Number) as number },
-    ]);
-    expect(await listVolumes(fixture.archive.files)).toEqual([copy]);
-    await fixture.archive.check(copy.backup, result);
-    await expect(fixture.restore(1)).rejects.toThrow('the agent on h1 is too old');
   });
 });

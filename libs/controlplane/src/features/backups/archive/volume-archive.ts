@@ -1,21 +1,20 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { BackupRecord, Labels, SavedImage } from '@skep/model';
-import { nodeTitle } from '@skep/orchestrator';
 import { encodeTreeRecord, type TreeRecord } from '@skep/wire';
 
 import type { NodeVolumes } from '../../../cluster/broker/node-volumes.ts';
 import type { ReadsState } from '../../../consensus/state/state-access.ts';
 import { BackupKey } from '../format/backup-file.ts';
+import { checkTarCopy, readTarCopy } from '../migrations/tar-copies.ts';
+import { volumeFileName } from '../migrations/tar-names.ts';
 import type { ArchivedVolume } from './archive-catalog.ts';
 import { ArchiveFiles, type ArchiveFilesOptions, type BackupStamp } from './archive-files.ts';
 import { describeCopy, headNames, type CopyId } from './archive-names.ts';
 import { CopyReader } from './copy-reader.ts';
 import { imageCopy, saveImage } from './image-saver.ts';
 import { NodeClient } from './node-client.ts';
-import { checkTarCopy, readTarCopy } from './tar-copies.ts';
-import { volumeFileName } from './tar-names.ts';
 import { saveVolumes, type ArchivePorts, type SavedVolumes } from './volume-saver.ts';
-import { supportsSnapshots, type VolumeSelection } from './volume-selection.ts';
+import { type VolumeSelection } from './volume-selection.ts';
 
 export type { ArchivedVolume };
 
@@ -37,7 +36,7 @@ export class VolumeArchive {
 
   constructor({ passphrase, nodes, view, ...options }: VolumeArchiveOptions) {
     const files = new ArchiveFiles({ ...options, key: new BackupKey(passphrase) });
-    this.#ports = { files, nodes, view, client: new NodeClient(nodes, options.signal) };
+    this.#ports = { files, view, client: new NodeClient(nodes, options.signal) };
   }
 
   get files(): ArchiveFiles {
@@ -80,7 +79,7 @@ export class VolumeArchive {
     }
   }
 
-  /** Sends a copy to a node. With `needsCommit`, it is only staged, and `commitVolume` makes it the volume. */
+  /** Stages a copy on a node. `commitVolume` then makes it the volume. */
   async stage(
     copy: ArchivedVolume,
     {
@@ -88,27 +87,21 @@ export class VolumeArchive {
       transferId,
       volume,
     }: { readonly nodeId: string; readonly transferId: string; readonly volume: string },
-  ): Promise<{ labels: Labels; needsCommit: boolean }> {
-    const { files, nodes, client } = this.#ports;
+  ): Promise<{ labels: Labels }> {
+    const { files, client } = this.#ports;
     const request = { kind: 'stageVolume', transferId, volume } as const;
     if (copy.format === 'tar') {
-      const needsCommit = this.#ports.view((tx) => supportsSnapshots(tx, nodeId));
-      const tar = readTarCopy(files, copy);
-      await (needsCommit
-        ? client.write(nodeId, { ...request, format: 'tar' }, tar)
-        : nodes.load(nodeId, volume, tar));
-      return { labels: {}, needsCommit };
+      await client.write(nodeId, { ...request, format: 'tar' }, readTarCopy(files, copy));
+      return { labels: {} };
     }
-    this.#assertUpgraded(nodeId, `volume ${copy.name} from ${copy.backup}`);
     const reader = await CopyReader.open(files, { ...copy, kind: 'volume' });
     await client.write(nodeId, { ...request, format: 'tree' }, encodeRecords(reader.records()));
-    return { labels: reader.content.labels, needsCommit: true };
+    return { labels: reader.content.labels };
   }
 
   /** Loads the images of a backup on a node and returns their names. One that fails does not stop the others. */
   async restoreImages(backup: string, nodeId: string): Promise<string[]> {
     const { files, client } = this.#ports;
-    this.#assertUpgraded(nodeId, 'images');
     const restored: string[] = [];
     const errors: unknown[] = [];
     for (const { file, name } of headNames(await files.list(`${backup}~`)).filter(
@@ -142,17 +135,6 @@ export class VolumeArchive {
     if (found !== (sizeBytes ?? reader.head.sizeBytes)) {
       throw new SwarmError('data_loss', `${describeCopy(copy)}: its size differs from the backup record`);
     }
-  }
-
-  #assertUpgraded(nodeId: string, what: string): void {
-    this.#ports.view((tx) => {
-      if (!supportsSnapshots(tx, nodeId)) {
-        throw new SwarmError(
-          'failed_precondition',
-          `the agent on ${nodeTitle(tx, nodeId)} is too old to restore ${what}; upgrade Skep on that node, or choose another node`,
-        );
-      }
-    });
   }
 }
 

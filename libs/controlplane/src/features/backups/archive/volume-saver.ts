@@ -1,14 +1,11 @@
 import { defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { isDataDirectory, supports, type SavedVolume, type SkippedVolume } from '@skep/model';
-import { canReadBackupClocks } from '@skep/orchestrator';
+import { type SavedVolume, type SkippedVolume } from '@skep/model';
 import { TreeRecordReader, type HostVolume } from '@skep/wire';
 
-import type { NodeVolumes } from '../../../cluster/broker/node-volumes.ts';
 import type { ReadsState } from '../../../consensus/state/state-access.ts';
 import type { ArchiveFiles, BackupStamp } from './archive-files.ts';
 import type { NodeClient } from './node-client.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
-import { saveTarCopy } from './tar-copies.ts';
 import {
   backupNodes,
   candidatesOn,
@@ -19,7 +16,6 @@ import {
   remoteSourceOf,
   selectVolumes,
   snapshotRequest,
-  supportsSnapshots,
   volumeGroups,
   type BackupNode,
   type Candidate,
@@ -38,7 +34,6 @@ export interface SavedVolumes {
 
 export interface ArchivePorts extends ReadsState {
   readonly files: ArchiveFiles;
-  readonly nodes: NodeVolumes;
   readonly client: NodeClient;
 }
 
@@ -126,42 +121,32 @@ function select(job: Job, candidates: readonly Candidate[]): Candidate[] {
 
 async function saveNode(job: Job, node: BackupNode): Promise<SavedVolume[]> {
   const { nodeId } = node;
-  const hasSnapshots = job.view((tx) => supportsSnapshots(tx, nodeId));
   try {
-    const saved = await (hasSnapshots ? saveSnapshots(job, node) : saveTars(job, node));
+    const saved = await saveSnapshots(job, node);
     return saved.sort((a, b) => (a.name < b.name ? -1 : 1));
   } catch (error) {
     const known = job.view((tx) => candidatesOn(tx, nodeId, []));
     // The volumes of a stack have records, and a named volume that is not found has its own error.
     const isUnknown =
-      known.length === 0 &&
-      (!hasSnapshots || (job.selection.volumes === 'all' && job.selection.stack === undefined));
+      known.length === 0 && job.selection.volumes === 'all' && job.selection.stack === undefined;
     return failed(job, node, isUnknown ? [{ name: '' }] : select(job, known), error);
   }
 }
 
-const listsDirectories = (job: Job, nodeId: string): boolean =>
-  job.view((tx) => {
-    const node = tx.get('node', nodeId);
-    return node !== undefined && supports(node, 'copyLineage');
-  });
+function absenceOf(candidate: Candidate): string | undefined {
+  return isBound(candidate) && candidate.record?.observed?.hasData === true
+    ? 'the node does not have it'
+    : undefined;
+}
 
 /** Splits the selected volumes of a node into those to save, and the entries of those that cannot be saved. */
 function triage(
   job: Job,
   node: BackupNode,
-  names: readonly string[],
-  listed?: readonly HostVolume[],
+  listed: readonly HostVolume[],
 ): { readonly savable: Candidate[]; readonly saved: SavedVolume[] } {
+  const names = listed.map(({ name }) => name);
   const present = new Set(names);
-  const absenceOf = (candidate: Candidate): string | undefined => {
-    if (isDataDirectory(candidate.name) && !listsDirectories(job, node.nodeId)) {
-      return 'upgrade Skep on this node to back up its data directories';
-    }
-    return isBound(candidate) && candidate.record?.observed?.hasData === true
-      ? 'the node does not have it'
-      : undefined;
-  };
   const savable: Candidate[] = [];
   const saved: SavedVolume[] = [];
   for (const candidate of select(
@@ -180,15 +165,9 @@ function triage(
 
 async function saveSnapshots(job: Job, node: BackupNode): Promise<SavedVolume[]> {
   const { nodeId } = node;
-  const directories = listsDirectories(job, nodeId) ? { withDirectories: true } : {};
-  const listed = await job.client.request(nodeId, { ask: 'volumes', measure: false, ...directories });
+  const listed = await job.client.request(nodeId, { ask: 'volumes', measure: false, withDirectories: true });
   const containers = await job.client.request(nodeId, { ask: 'containers' });
-  const { savable, saved } = triage(
-    job,
-    node,
-    listed.map(({ name }) => name),
-    listed,
-  );
+  const { savable, saved } = triage(job, node, listed);
   for (const group of volumeGroups(savable, containers)) {
     saved.push(
       ...(await saveGroup(job, node, group).catch((error: unknown) =>
@@ -227,7 +206,7 @@ async function saveGroup(job: Job, origin: BackupNode, group: VolumeGroup): Prom
           node,
           name,
           ...written,
-          ...(await writer.commit(name, job.view(canReadBackupClocks) ? written : undefined)),
+          ...(await writer.commit(name, written)),
         });
       } catch (error) {
         saved.push(...failed(job, origin, [volume], error));
@@ -235,23 +214,6 @@ async function saveGroup(job: Job, origin: BackupNode, group: VolumeGroup): Prom
     }
     return saved;
   });
-}
-
-/** Agents of 0.2.0 can only send a tar archive of the live volume. */
-async function saveTars(job: Job, origin: BackupNode): Promise<SavedVolume[]> {
-  const { files, nodes, backup, stamp, selection } = job;
-  const { nodeId, node } = origin;
-  const { savable, saved } = triage(job, origin, await nodes.list(nodeId));
-  for (const volume of savable) {
-    const { name } = volume;
-    try {
-      const sizes = await saveTarCopy(files, { backup, node, name }, nodes.save(nodeId, name), stamp);
-      saved.push({ node, name, ...job.view((tx) => originOf(tx, volume, selection)), ...sizes });
-    } catch (error) {
-      saved.push(...failed(job, origin, [volume], error));
-    }
-  }
-  return saved;
 }
 
 function failed(

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { SwarmError } from '@skep/kernel';
 
 import { listVolumes } from './archive-catalog.ts';
-import { headerOf } from './archive-files.ts';
 import { ArchiveFixture } from './testing/archive-fixture.ts';
 import { treeOf } from './testing/fake-node.ts';
 
@@ -101,10 +100,10 @@ test('a node that is down reports its known volumes, and a ready node keeps a sh
 });
 
 /** The stack `shop` has one task with `/srv/data` and `db`. */
-function withStack(level = 10): ArchiveFixture {
+function withStack(): ArchiveFixture {
   const fixture = new ArchiveFixture();
-  const node = fixture.addNode('n1', 'h1', { level });
-  for (const name of [...(level < 10 ? [] : ['/srv/data', '/srv/unbound']), 'db', 'other']) {
+  const node = fixture.addNode('n1', 'h1');
+  for (const name of ['/srv/data', '/srv/unbound', 'db', 'other']) {
     node.volumes.set(name, treeOf({}));
   }
   const spec = (digest: string) => ({
@@ -158,18 +157,19 @@ test('records the revision of the running task, not the newest one', async () =>
 test.each([
   [{ observed: { missing: 'empty' } }, /data is missing/],
   [{ outdatedBy: { a: 2 } }, /outdated/],
-])('reports a directory on an old node, and a bound copy with %j, as not saved', async (fields, error) => {
-  const fixture = withStack(9);
+])('reports bound copies with %j as not saved', async (fields, error) => {
+  const fixture = withStack();
+  bind(fixture, '/srv/data', fields);
   bind(fixture, 'db', fields);
   const { volumes } = await fixture.save(1, 'all', { stack: 'shop' });
   expect(volumes.map((each) => each.error)).toEqual([
-    expect.stringMatching(/upgrade Skep/),
+    expect.stringMatching(error),
     expect.stringMatching(error),
   ]);
   expect(fixture.storage.files.size).toBe(0);
 });
 
-test('a head has the clock, unless a manager could not read it', async () => {
+test('a head has the clock', async () => {
   const fixture = withVolumes('data');
   const clock = { a: 3 };
   fixture.node.tamper = (records) =>
@@ -177,9 +177,5 @@ test('a head has the clock, unless a manager could not read it', async () => {
       each.type === 'summary' ? { ...each, summary: { ...each.summary, clock } } : each,
     );
   await fixture.save(1);
-  fixture.put('node', { id: 'n2', spec: { name: 'h2' }, status: { state: 'down' }, manager: { level: 7 } });
-  await fixture.save(2);
-  expect((await listVolumes(fixture.archive.files)).map((copy) => copy.clock)).toEqual([clock, undefined]);
-  const { storage } = fixture;
-  expect(storage.named('.head').map((file) => headerOf(storage.files.get(file)!).version)).toEqual([4, 3]);
+  expect((await listVolumes(fixture.archive.files)).map((copy) => copy.clock)).toEqual([clock]);
 });

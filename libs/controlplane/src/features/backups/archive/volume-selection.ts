@@ -11,7 +11,7 @@ import {
 } from '@skep/model';
 import { parseBackupHooks, type BackupHookSettings } from '@skep/model/backup-hooks';
 import { settingValue } from '@skep/model/settings';
-import { canTransfer, nodeTitle, writingRevision } from '@skep/orchestrator';
+import { nodeTitle, writingRevision } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostContainer, HostVolume, VolumeStreamOpen } from '@skep/wire';
 
@@ -63,10 +63,6 @@ export function backupNodes(tx: ReadTx): BackupNode[] {
       return { nodeId: id, node: duplicates.length === 0 ? title : id };
     })
     .sort((a, b) => (a.node < b.node ? -1 : 1));
-}
-
-export function supportsSnapshots(tx: ReadTx, nodeId: string): boolean {
-  return canTransfer(tx.get('node', nodeId));
 }
 
 /** Joins the records of a node with the volumes that it lists. */

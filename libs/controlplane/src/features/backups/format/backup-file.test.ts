@@ -3,7 +3,7 @@ import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 
 import { expect, test } from 'vitest';
 
-import { BackupKey, openBackup, openVolumePart, encryptBackup } from './backup-file.ts';
+import { openBackup, encryptBackup } from './backup-file.ts';
 import { encodeHistoryFrame } from './history-frame.ts';
 
 const PASSPHRASE = 'correct horse battery';
@@ -57,24 +57,4 @@ test('rejects a file that is not a backup, or that has a newer format', async ()
 
 test('rejects a short passphrase', async () => {
   await expect(encryptBackup(state, metadata, 'short')).rejects.toThrow(/at least 12 characters/);
-});
-
-test('opens a volume part only under its own identity', async () => {
-  const key = new BackupKey(PASSPHRASE);
-  const part = { node: 'h1', volume: 'data', number: 3, isLast: true };
-  const file = await encryptBackup(state, { ...metadata, part }, key);
-  const expected = { clusterId: 'c1', node: 'h1', volume: 'data', number: 3 };
-  expect(await openVolumePart(file, new BackupKey(PASSPHRASE), expected)).toMatchObject({ isLast: true });
-  for (const other of [
-    { node: 'h2' },
-    { volume: 'date' },
-    { number: 2 },
-    { clusterId: 'c2' },
-    { createdAtMs: 8 },
-  ]) {
-    await expect(openVolumePart(file, key, { ...expected, ...other })).rejects.toThrow(
-      /replaced by a different one/,
-    );
-  }
-  await expect(openBackup(file, PASSPHRASE)).rejects.toThrow(/part of volume data on h1/);
 });

@@ -19,12 +19,9 @@ const ZSTD_OPTIONS = { chunkSize: 1024 * 1024 };
 const SLICE_BYTES = 4 * 1024 * 1024;
 
 const MAGIC = Buffer.from('SKEPBACKUP');
-/** File format versions. A newer version is rejected. */
+/** The format versions of state files and of archive files. All versions up to the last one have the same envelope. */
 const STATE_VERSION = 1;
-const VOLUME_VERSION = 2;
-const ARCHIVE_VERSION = 3;
-/** A head with fields that 0.3.0 rejects. That version skips such a head, and keeps the packs of its volume. */
-const LINEAGE_VERSION = 4;
+const ARCHIVE_VERSION = 4;
 const KEY_BYTES = 32;
 const SALT_BYTES = 16;
 const NONCE_BYTES = 12;
@@ -37,16 +34,6 @@ const HEADER_BYTES_MAX = 64 * 1024 * 1024;
 const COST = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };
 
 const BACKUP_PASSPHRASE_LENGTH_MIN = 12;
-
-/** Identifies the part of a volume that a file holds. */
-const volumePart = z.strictObject({
-  node: z.string(),
-  volume: z.string(),
-  /** Zero-based. */
-  number: z.int().nonnegative(),
-  isLast: z.boolean(),
-});
-export type VolumePart = z.infer<typeof volumePart>;
 
 const FileId = z.string().regex(/^[0-9a-f]{24}$/);
 
@@ -85,8 +72,9 @@ const backupHeader = z.strictObject({
   createdAtMs: z.int(),
   kdf: z.strictObject({ name: z.literal('scrypt'), N: z.int(), r: z.int(), p: z.int(), salt: z.base64() }),
   nonce: z.base64(),
-  /** A file with neither `part` (version 2) nor `archive` (versions 3 and 4) holds the cluster's state. */
-  part: volumePart.optional(),
+  /** Only ../migrations reads it. */
+  part: z.unknown().optional(),
+  /** Absent in a file with the state of the cluster. */
   archive: archiveRole.optional(),
 });
 export type BackupHeader = z.infer<typeof backupHeader>;
@@ -150,15 +138,14 @@ export async function encryptBackup(
   {
     history,
     ...metadata
-  }: Pick<BackupHeader, 'clusterId' | 'logIndex' | 'createdAtMs' | 'part' | 'archive'> &
-    Pick<OpenedBackup, 'history'>,
+  }: Pick<BackupHeader, 'clusterId' | 'logIndex' | 'createdAtMs' | 'archive'> & Pick<OpenedBackup, 'history'>,
   passphrase: string | BackupKey,
 ): Promise<Buffer> {
   const secret = typeof passphrase === 'string' ? new BackupKey(passphrase) : passphrase;
   secret.assertMinLength();
   const nonce = randomBytes(NONCE_BYTES);
   const header: BackupHeader = {
-    version: versionOf(metadata),
+    version: metadata.archive === undefined ? STATE_VERSION : ARCHIVE_VERSION,
     ...metadata,
     kdf: { name: 'scrypt', N: COST.N, r: COST.r, p: COST.p, salt: secret.salt.toString('base64') },
     nonce: nonce.toString('base64'),
@@ -196,57 +183,18 @@ export async function encryptBackup(
  */
 export async function openBackup(file: Uint8Array, passphrase: string): Promise<OpenedBackup> {
   const opened = await openBackupFile(file, new BackupKey(passphrase));
-  const { part, archive } = opened.header;
-  if (archive !== undefined) {
+  if (opened.header.version !== STATE_VERSION) {
     throw new SwarmError(
       'invalid_argument',
       'file: this file contains volume or image data; the cluster state is in the file that ends in .backup',
     );
   }
-  if (part !== undefined) {
-    throw new SwarmError(
-      'invalid_argument',
-      `file: this file contains part of volume ${part.volume} on ${part.node}; the cluster state is in the file that ends in .backup`,
-    );
-  }
   return opened;
-}
-
-/** Decrypts a volume part. @throws SwarmError as {@link openBackup}, and `data_loss` if it is a different part. */
-export async function openVolumePart(
-  file: Uint8Array,
-  key: BackupKey,
-  expected: Omit<VolumePart, 'isLast'> & {
-    readonly clusterId: string;
-    readonly createdAtMs?: number | undefined;
-  },
-): Promise<{ readonly data: Uint8Array; readonly isLast: boolean; readonly createdAtMs: number }> {
-  const { header, data } = await openBackupFile(file, key);
-  const { part, clusterId, createdAtMs } = header;
-  const isExpected =
-    part?.node === expected.node &&
-    part.volume === expected.volume &&
-    part.number === expected.number &&
-    clusterId === expected.clusterId &&
-    createdAtMs === (expected.createdAtMs ?? createdAtMs);
-  if (!isExpected) {
-    throw new SwarmError('data_loss', 'file: the file was replaced by a different one');
-  }
-  return { data, isLast: part.isLast, createdAtMs };
 }
 
 /** Verifies the checksum and returns the header, which is not authenticated yet. @throws SwarmError as {@link openBackup}. */
 export function readBackupHeader(file: Uint8Array): BackupHeader {
   return parseFile(Buffer.from(file.buffer, file.byteOffset, file.byteLength)).header;
-}
-
-function versionOf({ part, archive }: Pick<BackupHeader, 'part' | 'archive'>): number {
-  if (archive !== undefined) {
-    return archive.type === 'head' && (archive.clock ?? archive.stack) !== undefined
-      ? LINEAGE_VERSION
-      : ARCHIVE_VERSION;
-  }
-  return part === undefined ? STATE_VERSION : VOLUME_VERSION;
 }
 
 /** Decrypts a file of any version. @throws SwarmError as {@link openBackup}. */
@@ -296,15 +244,10 @@ function parseFile(file: Buffer): {
 
 function readHeader(head: Buffer): BackupHeader {
   const value = JSON.parse(head.toString()) as { readonly version?: unknown };
-  if (
-    value.version !== STATE_VERSION &&
-    value.version !== VOLUME_VERSION &&
-    value.version !== ARCHIVE_VERSION &&
-    value.version !== LINEAGE_VERSION
-  ) {
+  if (typeof value.version !== 'number' || value.version < STATE_VERSION || value.version > ARCHIVE_VERSION) {
     throw new SwarmError(
       'unimplemented',
-      `file: the backup has format ${String(value.version)}, but this version of Skep supports format ${String(LINEAGE_VERSION)}; use the version that created it`,
+      `file: the backup has format ${String(value.version)}, but this version of Skep supports format ${String(ARCHIVE_VERSION)}; use the version that created it`,
     );
   }
   return backupHeader.parse(value);

@@ -4,7 +4,7 @@ const MARK = Buffer.from('SKEPHIST');
 const LENGTH_BYTES = 4;
 
 /**
- * Encodes the history as a skippable frame that follows the compressed state. Older versions ignore it, and a trailer
+ * Encodes the history as a skippable frame that follows the compressed state. A trailer
  * locates it from the end.
  */
 export function encodeHistoryFrame(history: Uint8Array): Buffer {

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 
 import type { Message } from '../message.ts';
 import { webhookBody } from './webhook-bodies.ts';
@@ -7,10 +7,7 @@ type Body = Readonly<Record<string, unknown>>;
 
 interface Case {
   readonly message: Message;
-  /** The complete body that version 0.2 sends for the message. */
-  readonly released: Body;
-  /** All other fields of the body. */
-  readonly added: Body;
+  readonly body: Body;
 }
 
 const ENVELOPE = { id: 'm1', atMs: 1_798_761_600_000, cluster: 'production' };
@@ -29,20 +26,17 @@ const CASES: Readonly<Record<Message['state'], Case>> = {
       command: 'swarm service ps shop_web',
       objects: [{ ...WEB, code: 'service.down' }],
     },
-    released: {
+    body: {
       version: 1,
       ...ENVELOPE,
-      state: 'problem',
+
       kind: 'service',
       severity: 'error',
       title: 'Down',
-      lines: ['one', 'two'],
-      next: 'Check the tasks.',
+
       command: 'swarm service ps shop_web',
-      things: [{ ...WEB, code: 'service.down' }],
+
       text: 'Down\none\ntwo\n\nCheck the tasks.\nswarm service ps shop_web',
-    },
-    added: {
       status: 'firing',
       test: false,
       details: ['one', 'two'],
@@ -60,18 +54,20 @@ const CASES: Readonly<Record<Message['state'], Case>> = {
       lines: [],
       objects: [{ name: 'h1' }],
     },
-    released: {
+    body: {
       version: 1,
       ...ENVELOPE,
-      state: 'over',
+
       kind: 'node',
       severity: 'error',
       title: 'Up',
-      lines: [],
-      things: [{ name: 'h1' }],
+
       text: 'Up',
+      status: 'resolved',
+      test: false,
+      details: [],
+      objects: [{ name: 'h1' }],
     },
-    added: { status: 'resolved', test: false, details: [], objects: [{ name: 'h1' }] },
   },
   news: {
     message: {
@@ -83,59 +79,58 @@ const CASES: Readonly<Record<Message['state'], Case>> = {
       lines: [],
       objects: [{ ...WEB, code: 'service.updated' }],
     },
-    released: {
+    body: {
       version: 1,
       ...ENVELOPE,
-      state: 'news',
+
       kind: 'rollout',
       severity: 'info',
       title: 'Updated',
-      lines: [],
-      things: [{ ...WEB, code: 'service.updated' }],
+
       text: 'Updated',
+      status: 'info',
+      test: false,
+      details: [],
+      objects: [{ ...WEB, code: 'service.updated' }],
     },
-    added: { status: 'info', test: false, details: [], objects: [{ ...WEB, code: 'service.updated' }] },
   },
   held: {
     message: { ...ENVELOPE, state: 'held', severity: 'warning', title: 'Limit', lines: ['30'], objects: [] },
-    released: {
+    body: {
       version: 1,
       ...ENVELOPE,
-      state: 'held',
+
       severity: 'warning',
       title: 'Limit',
-      lines: ['30'],
-      things: [],
+
       text: 'Limit\n30',
+      status: 'suppressed',
+      test: false,
+      details: ['30'],
+      objects: [],
     },
-    added: { status: 'suppressed', test: false, details: ['30'], objects: [] },
   },
   test: {
     message: { ...ENVELOPE, state: 'test', severity: 'info', title: 'Test', lines: ['ok'], objects: [] },
-    released: {
+    body: {
       version: 1,
       ...ENVELOPE,
-      state: 'test',
+
       severity: 'info',
       title: 'Test',
-      lines: ['ok'],
-      things: [],
+
       text: 'Test\nok',
+      status: 'info',
+      test: true,
+      details: ['ok'],
+      objects: [],
     },
-    added: { status: 'info', test: true, details: ['ok'], objects: [] },
   },
 };
 
-describe.each(Object.entries(CASES))('the JSON body for state %s', (_state, { message, released, added }) => {
-  const body = JSON.parse(webhookBody(message, 'json')) as Body;
-  const fieldsOf = (isReleased: boolean): Body =>
-    Object.fromEntries(Object.entries(body).filter(([name]) => name in released === isReleased));
-
-  test('has every released field with its released value', () => {
-    expect(fieldsOf(true)).toEqual(released);
-  });
-
-  test('has the documented fields and no others', () => {
-    expect(fieldsOf(false)).toEqual(added);
-  });
-});
+test.each(Object.entries(CASES))(
+  'the JSON body for state %s has the documented fields',
+  (_state, { message, body }) => {
+    expect(JSON.parse(webhookBody(message, 'json'))).toEqual(body);
+  },
+);

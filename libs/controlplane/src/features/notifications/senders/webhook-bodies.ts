@@ -22,7 +22,7 @@ const STATUSES: Readonly<Record<Message['state'], Status>> = {
 export function webhookBody(message: Message, format: WebhookFormat): string {
   switch (format) {
     case 'json':
-      return JSON.stringify({ ...documentedFields(message), ...legacyFields(message) });
+      return JSON.stringify(jsonFields(message));
     case 'slack':
       return JSON.stringify({ text: chatText(message, escapeSlack) });
     case 'discord':
@@ -31,8 +31,8 @@ export function webhookBody(message: Message, format: WebhookFormat): string {
   }
 }
 
-/** The documented fields of a `json` body. Fields that are undefined are omitted. */
-function documentedFields(message: Message): Readonly<Record<string, unknown>> {
+/** The fields of a `json` body. Fields that are undefined are omitted. */
+function jsonFields(message: Message): Readonly<Record<string, unknown>> {
   const { id, atMs, cluster, state, kind, severity, title, lines, next, command, objects } = message;
   return {
     version: BODY_VERSION,
@@ -50,11 +50,6 @@ function documentedFields(message: Message): Readonly<Record<string, unknown>> {
     objects,
     text: plainText(message),
   };
-}
-
-/** Undocumented aliases for receivers that were written for a released version. Their names and values must not change. */
-function legacyFields({ state, lines, next, objects }: Message): Readonly<Record<string, unknown>> {
-  return { state, lines, next, things: objects };
 }
 
 /** Returns the email body, which is also the `text` field of a JSON webhook. */

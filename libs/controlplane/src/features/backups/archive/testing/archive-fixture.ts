@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, type BackupVolumes } from '@skep/model';
+import { type BackupVolumes } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import { findByScan } from '@skep/store/testing';
 
@@ -69,8 +69,8 @@ export class ArchiveFixture {
     this.#objects.set(`${kind} ${object.id}`, object);
   }
 
-  addNode(id: string, name: string, { level = 9, state = 'ready' } = {}): FakeNode {
-    const description = { hostname: name, engine: { labels: { [SESSION_LEVEL_LABEL]: String(level) } } };
+  addNode(id: string, name: string, { state = 'ready' } = {}): FakeNode {
+    const description = { hostname: name };
     this.put('node', { id, spec: { name }, status: { state }, description });
     const node = new FakeNode();
     this.#nodes.set(id, node);

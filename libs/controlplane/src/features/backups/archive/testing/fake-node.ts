@@ -121,7 +121,7 @@ export class FakeNode {
       if (message.t === 'open') {
         this.requests.push(message.open);
         this.#inputs.set(message.streamId, { open: message.open, parts: [] });
-        if (['host', 'listVolumes', 'saveVolume', 'saveImage'].includes(message.open.kind)) {
+        if (['host', 'saveImage'].includes(message.open.kind)) {
           this.#respond(message.streamId);
         }
       } else if (message.t === 'stream' && message.data !== undefined) {
@@ -193,12 +193,6 @@ export class FakeNode {
     const json = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
     if (open.kind === 'host') {
       return json(open.question.ask === 'volumes' ? this.#hostVolumes() : this.containers);
-    }
-    if (open.kind === 'listVolumes') {
-      return json([...this.volumes.keys()]);
-    }
-    if (open.kind === 'saveVolume') {
-      return Buffer.from(`tar of ${open.name}`);
     }
     if (open.kind === 'snapshotVolumes') {
       return this.#snapshot(open.volumes, new Set(input.toString('hex').match(/.{64}/g)));

@@ -1,8 +1,7 @@
 import type { AuditHead } from '@skep/model';
-import { canExtendAudit } from '@skep/orchestrator/control/audit';
 
-import type { Controller } from '../../consensus/leadership/controller.ts';
-import { leaderContext, type ChangesState } from '../../consensus/state/state-access.ts';
+import type { Controller } from '../consensus/leadership/controller.ts';
+import { leaderContext, type ChangesState } from '../consensus/state/state-access.ts';
 
 const CHECK_MS = 2000;
 
@@ -11,7 +10,7 @@ interface StarterPorts extends ChangesState {
   auditHead(): AuditHead | undefined;
 }
 
-/** Starts the hash chain of the audit log when the last manager is upgraded. A new cluster has it from its first entry. */
+/** Starts the hash chain of the audit log in a state that was written before 0.4.0, which has none. */
 export class AuditChainStarter implements Controller {
   readonly #ports: StarterPorts;
 
@@ -21,10 +20,7 @@ export class AuditChainStarter implements Controller {
 
   async reconcile(): Promise<number> {
     const ports = this.#ports;
-    if (
-      ports.auditHead() === undefined &&
-      ports.view((tx) => tx.cluster() !== undefined && canExtendAudit(tx))
-    ) {
+    if (ports.auditHead() === undefined && ports.view((tx) => tx.cluster() !== undefined)) {
       const audit = { action: 'audit.startChain', target: { kind: 'cluster' }, startsChain: true } as const;
       await ports.update({ ...leaderContext(ports), audit }, () => undefined);
     }

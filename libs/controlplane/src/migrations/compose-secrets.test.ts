@@ -3,7 +3,7 @@ import { globalTimers } from '@skep/kernel/testing';
 import type { WriteTx } from '@skep/store';
 import { expect, onTestFinished, test, vi } from 'vitest';
 
-import { sourceMigration, type MigrationPorts } from './source-migration.ts';
+import { sourceMigration, type MigrationPorts } from './compose-secrets.ts';
 
 test('runs only on the leader, retries after a failure, and completes once per process', async () => {
   vi.useFakeTimers();
@@ -32,4 +32,28 @@ test('runs only on the leader, retries after a failure, and completes once per p
   await vi.advanceTimersByTimeAsync(60_000);
   expect(clean).toHaveBeenCalledTimes(2);
   expect(patch.mock.calls).toEqual([['stack', 's', { source: 'cleaned', variables: {} }]]);
+});
+
+test('skips a stack with snapshots, and drops a file with secrets that is too large to parse', async () => {
+  const stacks = [
+    { id: 'new', source: 'secrets: {}', copies: [] },
+    { id: 'plain', source: 'services: {}' },
+    { id: 'old', source: 'secrets: {}' },
+  ];
+  const patch = vi.fn();
+  const tx = { list: () => stacks, get: () => ({}), patch } as unknown as WriteTx;
+  const duty = sourceMigration({
+    nodeId: 'node',
+    clock: new ManualClock(),
+    timers: globalTimers,
+    log: { debug: vi.fn(), info: vi.fn(), warn: vi.fn() },
+    compose: { clean: () => Promise.reject(new SwarmError('too_large', 'too slow')) },
+    view: (fn) => fn(tx),
+    update: (_context, fn) => Promise.resolve({ value: fn(tx), rev: 1 }),
+  });
+  duty.start();
+  onTestFinished(() => void duty.stop());
+  await expect
+    .poll(() => patch.mock.calls)
+    .toStrictEqual([['stack', 'old', { source: undefined, variables: undefined }]]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { inPieces } from './tar-copies.ts';
+import { inPieces } from './in-pieces.ts';
 
 const cut = async (chunks: readonly string[], size: number): Promise<[string, boolean][]> => {
   const source = (async function* () {
