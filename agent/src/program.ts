@@ -23,10 +23,12 @@ import { formatUsage } from './config/help.ts';
 import { hidePasswordsInCommandLine } from './config/hide-passwords.ts';
 import { findMissingOnHost, withInstalledPaths } from './config/installed.ts';
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
+import { migrateDataRoot } from './migrations/migrate.ts';
 import { disableCoreDumps } from './process/core-dumps.ts';
 import { limitFreeMemory } from './process/native-memory.ts';
 import { readPidFile, recordProcess, writePidFile } from './process/process-record.ts';
 import { prioritizeAgent } from './supervise/host/process-priority.ts';
+import { createRootDirectories } from './supervise/host/root-directories.ts';
 import { takeHostService } from './supervise/systemd/host-service.ts';
 import { isHostShuttingDown } from './supervise/systemd/host-shutdown.ts';
 import { rejectPendingConnections } from './supervise/systemd/reject-pending.ts';
@@ -112,6 +114,8 @@ async function run(config: AgentConfig): Promise<void> {
   const host = takeHostService(process.env, process.pid);
   // processTimers do not keep the process alive, and no socket is open early in startup or late in shutdown.
   setInterval(() => undefined, DELAY_MAX_MS);
+  createRootDirectories(config);
+  await migrateDataRoot(config.dataRoot, log);
   const swarmd = new Swarmd(config, log, host);
   await swarmd.start();
   host.service.ready();

@@ -32,7 +32,6 @@ import { nodePortsOf, portLabels } from './supervise/address/node-ports.ts';
 import { DiskMonitor } from './supervise/host/disk-monitor.ts';
 import { HeldSocket, isSocketMounted, startListening } from './supervise/host/held-socket.ts';
 import { purgeHost } from './supervise/host/purge-host.ts';
-import { createRootDirectories } from './supervise/host/root-directories.ts';
 import { socketGroupId } from './supervise/host/socket-group.ts';
 import { linkDockerSocket, unlinkSocket } from './supervise/host/socket-link.ts';
 import { readUserRemapping } from './supervise/host/user-remapping.ts';
@@ -104,7 +103,6 @@ export class Swarmd {
     const socket = { gid: this.#socketGroup(), mode: SOCKET_MODE };
     const { dataRoot, runRoot, usernsRemap } = this.#config;
     const paths = agentPaths(this.#config);
-    createRootDirectories(this.#config);
     this.#cgroup = new ServiceCgroup(this.#host.setUpCgroup(this.#config.cgroupParent, this.#log), this.#log);
     await this.#disk.start();
     const idMap = usernsRemap === undefined ? undefined : readUserRemapping(usernsRemap);

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 
 import type { ContainerLifecycle } from './container/lifecycle/container-lifecycle.ts';
 import { startsWithEngine } from './container/lifecycle/restart-policy.ts';
-import { mergeAttachments } from './container/network/references.ts';
 import { teardown } from './container/process/teardown.ts';
 import { detachRootfs } from './container/rootfs/root-references.ts';
 import { findRuntime, type EngineContext } from './context/engine-context.ts';
@@ -23,7 +22,6 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
   const wasUp = new Set(entries.filter(isUp).map((each) => each.record.id));
   for (const entry of entries) {
     lifecycle.pinLayers(entry);
-    await normalizeAttachments(context, entry);
     await reconcileContainer(context, entry);
   }
   const live = entries.filter((entry) => isAlive(entry.record.state.status));
@@ -44,8 +42,6 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
     }
   }
   await context.volumes.unmountUnused();
-  // The disk may be full. The next task with driver options records the origin again.
-  await context.volumes.recoverOrigins(entries.map(({ record }) => record.config)).catch(() => undefined);
   await removeOrphans(context);
   lifecycle.logs.open();
   // This starts health checks and restarts, whose files would look like orphans.
@@ -76,21 +72,6 @@ async function removeAtOpen(
       { err, containerId: entry.record.id },
       'failed to remove a container that stopped with the host',
     );
-  });
-}
-
-/** Merges duplicate attachments. Earlier versions stored each under the name or ID that the user gave. */
-async function normalizeAttachments(context: EngineContext, entry: ContainerEntry): Promise<void> {
-  const { config, network } = entry.record;
-  const stored = config.network?.attachments;
-  const merged = stored && mergeAttachments(context.networks, stored);
-  if (merged === undefined || JSON.stringify(merged) === JSON.stringify(stored)) {
-    return;
-  }
-  const request = network && { ...network.request, attachments: merged };
-  await context.containers.update(entry, {
-    config: { ...config, network: { ...config.network, attachments: merged } },
-    ...(network === undefined || request === undefined ? {} : { network: { ...network, request } }),
   });
 }
 

@@ -37,7 +37,7 @@ import type { SharedImages } from './api/shared-images.ts';
 import { ImageBuilds } from './build/image-builds.ts';
 import { ContainerManager } from './container/container-manager.ts';
 import { ContainerLifecycle } from './container/lifecycle/container-lifecycle.ts';
-import { LogRotation, logLimits } from './container/logs/log-rotation.ts';
+import { logLimits, rotateDirectLog } from './container/logs/log-rotation.ts';
 import { storedLogOf } from './container/logs/log-settings.ts';
 import { HealthMonitor } from './container/monitor/health-monitor.ts';
 import { OomMonitor } from './container/monitor/oom-monitor.ts';
@@ -136,7 +136,6 @@ export class Engine implements EngineApi {
   readonly #registries: RegistryConfig;
   readonly #engineId: string;
   readonly #stopChecks: () => void;
-  readonly #logs: LogRotation;
   readonly #collector: ImageCollector;
 
   private constructor(context: EngineContext, options: EngineOptions, engineId: string) {
@@ -182,9 +181,6 @@ export class Engine implements EngineApi {
     this.freezer = new VolumeFreezer(context, this.#lifecycle);
     this.slotVolumes = new SlotVolumes(context, this.#lifecycle);
     this.events = context.events;
-    this.#logs = new LogRotation((containerId, err) => {
-      context.log.warn({ err, containerId }, 'failed to rotate a container log');
-    });
     this.#stopChecks = every(pollTimers, CHECK_INTERVAL_MS, () => {
       void this.#checkContainers();
       const problems = this.#lifecycle.logs.check();
@@ -365,7 +361,6 @@ export class Engine implements EngineApi {
   async close(): Promise<void> {
     await this.freezer.close();
     this.#stopChecks();
-    this.#logs.close();
     await this.#collector.stop();
     this.#context.exits.stop();
     this.#health.close();
@@ -431,8 +426,8 @@ export class Engine implements EngineApi {
         }
         const limits = record.hasSpool === true ? undefined : logLimits(record.config.logging);
         if (limits !== undefined) {
-          const { legacyLog, bundle } = this.#context.paths.container(record.id);
-          await this.#logs.check(record.id, { path: legacyLog, controlPath: `${bundle}/ctl` }, limits);
+          const { directLog, bundle } = this.#context.paths.container(record.id);
+          await rotateDirectLog(directLog, `${bundle}/ctl`, limits);
         }
       } catch (err: unknown) {
         this.#context.log.warn({ err, containerId: record.id }, 'periodic container check failed');

@@ -34,7 +34,7 @@ test('finds the leader and sends it one request at a time', async () => {
   locator.close();
 });
 
-test('returns undefined if the managers are unknown, unreachable, too old or failing', async () => {
+test('returns undefined if the managers are unknown, unreachable, without the endpoint or failing', async () => {
   expect(await aLocator().call('findImage', REQUEST)).toBeUndefined();
   expect(await aLocator(await ports.openBroken()).call('findImage', REQUEST)).toBeUndefined();
   expect(await aLocator(await ports.open('/session', () => ({}))).call('findImage', REQUEST)).toBeUndefined();

@@ -43,7 +43,7 @@ export class ManagerGate {
     this.#manager = manager;
   }
 
-  /** Returns undefined while the listener is disabled. @throws SwarmError `not_found` if the manager is too old. */
+  /** Returns undefined while the listener is disabled. */
   async settings(): Promise<DockerServerSettings | undefined> {
     return (await this.#call(SettingsResponse, DOCKER_GATE_PATHS.settings, AS_AGENT)).settings;
   }

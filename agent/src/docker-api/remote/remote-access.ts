@@ -57,12 +57,12 @@ export class RemoteAccess {
     this.#schedule(CHECK_MS, () => !isWithinLast(RENEWAL_MS, issuedAtMs, Date.now()));
   }
 
-  /** A manager that has stopped, or is too old, has no listener. The next manager triggers a refresh when it starts. */
+  /** A manager that has stopped has no listener. The next manager triggers a refresh when it starts. */
   async #readSettings(): Promise<DockerServerSettings | undefined> {
     try {
       return await this.#options.gate.settings();
     } catch (error) {
-      const isGone = isSwarmError(error, 'not_found') || isSwarmError(error, 'unavailable');
+      const isGone = isSwarmError(error, 'unavailable');
       if (isGone && this.#listener === undefined) {
         return undefined;
       }

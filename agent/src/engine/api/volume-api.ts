@@ -15,7 +15,7 @@ export interface VolumeDetails {
   readonly options: Readonly<Record<string, string>>;
   /** Created for one container, without a user-specified name. */
   readonly isAnonymous: boolean;
-  /** Whether a task has mounted it by name. Unknown after a transfer, and for volumes of versions up to 0.3.0. */
+  /** Whether a task has mounted it by name. Absent if unknown, as after a transfer. */
   readonly wasUsedByTask?: boolean | undefined;
   /** Identifies the data across moves and restores. */
   readonly dataId?: string;

@@ -6,6 +6,7 @@ import { until } from '@skep/kernel/testing';
 import { buildTar } from '@skep/oci/testing';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { migrateBuildCache } from '../../migrations/004-build-cache.ts';
 import { EngineFixture } from '../testing/engine-fixture.ts';
 import { EngineProcess } from '../testing/engine-process.ts';
 
@@ -102,11 +103,13 @@ test('the cache mounts of release 0.2.0 are kept, and its step cache is removed'
   await mkdir(`${builds}/storage/overlay-images`, { recursive: true });
   await mkdir(cache, { recursive: true });
   await writeFile(`${cache}/file`, 'downloaded\n');
+  await migrateBuildCache(`${fixture.root}/data`);
   await fixture.open();
   expect(await outputOf('FROM busybox\nRUN --mount=type=cache,target=/cache cat /cache/file')).toContain(
     'downloaded',
   );
   expect(readdirSync(builds)).not.toContain('storage');
+  expect(readdirSync(`${builds}/work`).join()).not.toContain('discarded');
 });
 
 async function outputOf(dockerfile: string): Promise<string> {

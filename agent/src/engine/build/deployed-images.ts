@@ -49,7 +49,7 @@ export class DeployedImages {
     return undefined;
   }
 
-  /** Returns the image that equals a new one except for its keys. Other inputs can give the same layers, and older images have no keys. */
+  /** Returns the image that equals a new one except for its keys. Other inputs can give the same layers, and an image may have no keys. */
   findByConfig(text: string): StoredImage | undefined {
     const { [FIELD]: _keys, ...config } = configSchema.parse(JSON.parse(text));
     return this.#found.find((each) => isDeepEqual(each.config, config))?.image;

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { existsSync, type StatsFs } from 'node:fs';
-import { mkdir, readdir, rm, statfs } from 'node:fs/promises';
+import { mkdir, readdir, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { KeyedMutex, Mutex } from '@skep/io/concurrency';
@@ -39,7 +39,7 @@ const PRUNE_TARGET_SHARE = 0.8;
 const CACHE_RECORDS_MAX = 5000;
 /** With less of the disk free, a failed build does not keep its steps. */
 const FREE_SHARE_MIN = 0.05;
-/** The entries of the builds directory. Any other is the step cache of release 0.2.0 or earlier. */
+/** The entries of the builds directory. */
 const ENTRIES = { work: 'work', mounts: 'mounts', steps: 'steps.json' };
 
 export interface ImageBuildsOptions extends Pick<Builder, 'context' | 'images' | 'exchange' | 'registries'> {
@@ -90,9 +90,6 @@ export class ImageBuilds implements BuildApi {
           });
         }
         await removeWorkspaces(this.#work);
-        for (const name of (await readdir(builds)).filter((each) => !Object.values(ENTRIES).includes(each))) {
-          await rm(join(builds, name), { recursive: true, force: true });
-        }
       }
     });
   }

@@ -1,13 +1,7 @@
 import { defined } from '@skep/kernel';
 
-import type {
-  ContainerDetails,
-  ContainerState,
-  ContainerSummary,
-  MountPoint,
-  DeclaredConfig,
-} from '../api/container-api.ts';
-import type { ContainerEntry, ContainerRecord, ResolvedMount } from '../state/container-record.ts';
+import type { ContainerDetails, ContainerState, ContainerSummary, MountPoint } from '../api/container-api.ts';
+import type { ContainerEntry, ResolvedMount } from '../state/container-record.ts';
 import type { ContainerPaths } from '../state/engine-paths.ts';
 import { logPathOf } from './logs/log-settings.ts';
 import { rootOfProcess } from './rootfs/root-references.ts';
@@ -89,7 +83,7 @@ export function toDetails(
       hostname: record.effective.hostname,
       labels: record.effective.labels,
     },
-    shown: record.effective.shown ?? inferDeclaredConfig(record),
+    shown: record.effective.shown,
     restartCount: record.state.restartCount,
     runtime: record.runtime,
     paths: {
@@ -107,21 +101,5 @@ export function toDetails(
     netnsPath: record.network?.prepared.netnsPath ?? '',
     execIds: extra.execIds,
     ...(extra.appArmorProfile === undefined ? {} : { appArmorProfile: extra.appArmorProfile }),
-  };
-}
-
-/** Reconstructs a {@link DeclaredConfig} for a record of an older version, which does not store it. */
-function inferDeclaredConfig({ config, effective, mounts }: ContainerRecord): DeclaredConfig {
-  const mountTargets = new Set((config.mounts ?? []).map(({ target }) => target));
-  const anonymous = mounts.filter(
-    ({ isAnonymous, destination }) => isAnonymous === true && !mountTargets.has(destination),
-  );
-  const { stopSignal, healthcheck } = effective;
-  const check = config.healthcheck ?? healthcheck ?? undefined;
-  return {
-    exposedPorts: effective.exposedPorts,
-    volumes: anonymous.map(({ destination }) => destination),
-    ...(stopSignal === 'SIGTERM' ? {} : { stopSignal }),
-    ...(check === undefined ? {} : { healthcheck: check }),
   };
 }

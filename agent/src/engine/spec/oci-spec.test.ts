@@ -6,7 +6,7 @@ import type { EffectiveConfig } from '../state/container-record.ts';
 import { ALL_CAPABILITIES, DEFAULT_CAPABILITIES } from './capabilities.ts';
 import { buildOciSpec, type OciSpecInput } from './oci-spec.ts';
 
-const effective: EffectiveConfig = {
+const effective: Omit<EffectiveConfig, 'shown'> = {
   env: ['A=1'],
   cmd: ['sleep', '1'],
   entrypoint: [],

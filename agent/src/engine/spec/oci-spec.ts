@@ -24,7 +24,7 @@ export type NamespaceChoice =
 /** All inputs of an OCI spec, so that building it needs no I/O. */
 export interface OciSpecInput {
   readonly config: ContainerConfig;
-  readonly effective: EffectiveConfig;
+  readonly effective: Omit<EffectiveConfig, 'shown'>;
   readonly rootfsPath: string;
   readonly cgroupsPath: string;
   readonly user: ResolvedUser;

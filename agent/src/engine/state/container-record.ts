@@ -23,8 +23,8 @@ export interface EffectiveConfig {
   readonly labels: Readonly<Record<string, string>>;
   readonly exposedPorts: readonly string[];
   readonly healthcheck: EffectiveHealthcheck | undefined;
-  /** The settings as declared, for `inspect`. Absent in records of earlier versions. */
-  readonly shown?: DeclaredConfig;
+  /** The settings as declared, for `inspect`. */
+  readonly shown: DeclaredConfig;
 }
 
 /** A health check with all defaults filled in. */
@@ -88,7 +88,10 @@ export interface ContainerRecord {
    * the mapped owners.
    */
   readonly idMap?: IdMap;
-  /** conmon writes the output to a spool. Absent in containers of versions before 0.3.0, where it writes the log. */
+  /**
+   * conmon writes the output to a spool. Every new container has one. Without it, conmon writes the log itself, which
+   * cannot change while the container runs.
+   */
   readonly hasSpool?: boolean;
   readonly state: RunState;
   /** The provider network of the last start, if any. */

@@ -9,7 +9,7 @@ import type {
 } from './container-record.ts';
 import type { StateDb } from './state-db.ts';
 
-/** The stored form of a record. All versions store absent fields as null. */
+/** The stored form of a record, in which absent fields are null. */
 type StoredRecord = Omit<ContainerRecord, 'network' | 'effective'> & {
   readonly network: NonNullable<ContainerRecord['network']> | null;
   readonly effective: Omit<EffectiveConfig, 'healthcheck'> & {

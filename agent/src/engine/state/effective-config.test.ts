@@ -44,13 +44,13 @@ test("shows the image's settings where the container sets none", () => {
 });
 
 test('overrides single health check fields, and NONE disables the check', () => {
-  expect(merge({ healthcheck: { test: [], retries: 7 } }, IMAGE).shown?.healthcheck).toEqual({
+  expect(merge({ healthcheck: { test: [], retries: 7 } }, IMAGE).shown.healthcheck).toEqual({
     test: ['CMD-SHELL', 'check'],
     intervalMs: 3000,
     retries: 7,
   });
   const without = merge({ healthcheck: { test: ['NONE'] } }, IMAGE);
-  expect(without.shown?.healthcheck?.test).toEqual(['NONE']);
+  expect(without.shown.healthcheck?.test).toEqual(['NONE']);
   expect(without.healthcheck).toBeUndefined();
 });
 
@@ -62,7 +62,7 @@ test("lists the container's variables first, and a bare name hides the image's v
 test('expands port ranges, and shows them as written', () => {
   const merged = merge({ exposedPorts: ['9010-9012/tcp', '9011', '53/udp'] }, IMAGE);
   expect(merged.exposedPorts).toEqual(['53/udp', '80/tcp', '9010/tcp', '9011/tcp', '9012/tcp']);
-  expect(merged.shown?.exposedPorts).toEqual(['80/tcp', '9010-9012/tcp', '9011', '53/udp']);
+  expect(merged.shown.exposedPorts).toEqual(['80/tcp', '9010-9012/tcp', '9011', '53/udp']);
 });
 
 test("defaults to the host's hostname on the host network", () => {

@@ -98,7 +98,7 @@ export class EnginePaths {
       // The globs of log shippers, such as `*.log` and `*log`, must not match these two.
       localLog: `${root}/output.local`,
       spool: `${root}/output.spool`,
-      legacyLog: `${root}/container.log`,
+      directLog: `${root}/container.log`,
       hosts: `${root}/hosts`,
       hostname: `${root}/hostname`,
       resolvConf: `${root}/resolv.conf`,
@@ -124,7 +124,7 @@ export interface ContainerPaths {
   /** The file that conmon writes the output to. */
   readonly spool: string;
   /** The log of a container without a spool. */
-  readonly legacyLog: string;
+  readonly directLog: string;
   readonly hosts: string;
   readonly hostname: string;
   readonly resolvConf: string;

@@ -93,7 +93,7 @@ test.each<Record<string, string>>([
   { 'max-buffer-size': '4m' },
   { mode: 'async', 'max-buffer-size': '4m' },
   { compress: 'yes', tag: '{{.Service.Name}}', 'env-regex': '(' },
-])('only a task starts without the options %j, which 0.2.0 ran', (invalid) => {
+])('only a task starts without the options %j', (invalid) => {
   const logging = { driver: 'json-file', options: { 'max-size': '1m', ...invalid } };
   const node = { logging: undefined, clusterLogDriver: undefined };
   expect(withDefaultLogging({ image: 'web', labels, logging }, node).logging?.options).toEqual({

@@ -28,7 +28,7 @@ export function withDefaultLogging(
   return { ...config, logging: resolveLogging(withClusterLogging(local, clusterLogDriver).logging) };
 }
 
-/** Managers validate new specs, so an invalid option of a task is from an earlier release, which ran it. */
+/** Managers validate only new specs. A stored spec may have an invalid option, and its tasks must still start. */
 function withoutIgnoredOptions(config: ContainerConfig, node: EngineContext['logging']): ContainerConfig {
   const { driver = '', options = {} } = config.logging ?? {};
   const mode = driver === node?.driver ? node.options['mode'] : undefined;
@@ -87,8 +87,8 @@ export function checkLogAttributes(container: LoggedContainer): void {
 }
 
 /**
- * Applies {@link checkLogAttributes}. These options of `json-file` had no effect up to 0.2.0, so a task starts without
- * them if they fail.
+ * Applies {@link checkLogAttributes}. A stored spec may have options of `json-file` that fail, so a task starts
+ * without them.
  */
 export function withUsableLogAttributes(container: LoggedContainer & { readonly config: ContainerConfig }): {
   readonly config: ContainerConfig;

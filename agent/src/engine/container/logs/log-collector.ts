@@ -32,7 +32,7 @@ const NAMES_MAX = 5;
 
 /**
  * Collects the output of all containers from their spools into the stored logs and the receivers of their log drivers.
- * Containers of versions before 0.3.0 have no spool: conmon writes their log itself.
+ * For a container without a spool, conmon writes the log itself.
  */
 export class LogCollector {
   readonly #context: EngineContext;

@@ -22,7 +22,7 @@ export interface LogSource {
   readonly startedAtMs?: () => number;
   /** False if conmon adds no newline to an unfinished line at exit. */
   readonly closesLinesAtExit?: boolean;
-  /** Rotation only renames and deletes files, and never replaces one with a shorter copy. */
+  /** Rotation only renames and deletes files, and conmon never replaces one at its size limit. */
   readonly isNeverTrimmed?: boolean;
 }
 
@@ -182,8 +182,8 @@ async function openSuccessors(
 }
 
 /**
- * Returns how many of the oldest files must be skipped after the reader's file was removed, or replaced by a shorter
- * copy. Only the timestamps show that. The newest file is never skipped.
+ * Returns how many of the oldest files must be skipped after the reader's file was removed, or replaced at conmon's
+ * size limit. Only the timestamps show that. The newest file is never skipped.
  */
 async function countRead(files: readonly LogFile[], lastLine: Buffer | undefined): Promise<number> {
   const timeOf = (line: Buffer | undefined): number => (line && parseLogLine(line))?.timeMs ?? Infinity;

@@ -73,7 +73,7 @@ export function storedLogOf(
 ): StoredLog {
   const { driver = 'json-file', options = {} } = config.logging ?? {};
   if (hasSpool !== true) {
-    return { path: paths.legacyLog, format: 'raw', limits: logLimits(config.logging) };
+    return { path: paths.directLog, format: 'raw', limits: logLimits(config.logging) };
   }
   if (driver === 'json-file') {
     return { path: paths.jsonLog, format: 'json', limits: logLimits(config.logging) };

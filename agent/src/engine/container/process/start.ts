@@ -111,8 +111,8 @@ async function awaitBoth<T, U>(first: Promise<T>, second: Promise<U>): Promise<[
 
 function conmonRequest(context: EngineContext, record: ContainerRecord): ConmonRequest {
   const { config, id } = record;
-  const { bundle, spool, legacyLog } = context.paths.container(id);
-  const log = record.hasSpool === true ? spool : legacyLog;
+  const { bundle, spool, directLog } = context.paths.container(id);
+  const log = record.hasSpool === true ? spool : directLog;
   // At its size limit, conmon would discard output that the engine has not collected.
   const limits = record.hasSpool === true ? undefined : logLimits(config.logging);
   return defined({

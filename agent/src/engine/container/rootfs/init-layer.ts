@@ -61,7 +61,7 @@ async function hasStandardEtc(layers: readonly string[]): Promise<boolean> {
 }
 
 /**
- * Covers what the init layer cannot: a container that an earlier version created, and a link that `docker cp` wrote.
+ * Covers what the init layer cannot: a container without that layer, and a link that `docker cp` wrote.
  * @throws SwarmError `failed_precondition` if a mount point of the runtime is a symbolic link.
  */
 export function requireMountPoints(rootfs: string, remedy = 'recreate the container'): void {

@@ -26,7 +26,7 @@ export interface CopyRecord {
   readonly transferId?: string;
   /** Present while the commit of that transfer is incomplete. */
   readonly swapId?: string;
-  /** Versions up to 0.3.0 keep this field when they replace the files, and change only `transferId`. */
+  /** Applies only while its transfer is the one in `transferId`. */
   readonly committed?: CommittedLineage;
 }
 

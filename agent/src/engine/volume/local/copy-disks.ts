@@ -41,7 +41,7 @@ export function volumeDisk(record: VolumeRecord, root: string, paths: HostPaths)
     read: (known) => {
       saved = readLineageFile(root, name);
       const facts = readVolumeFacts(path);
-      // Files that have lost their lineage are of unknown age, like those on a disk snapshot from before the upgrade.
+      // Files that have lost their lineage are of unknown age, like those on a disk snapshot without the file.
       const isLost = saved === undefined && known?.revision !== undefined && facts?.hasData === true;
       return { facts, saved: isLost ? { lineage: { ...known.lineage, clock: {} }, hadData: true } : saved };
     },

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
+import { migrateVolumeRecords } from '../../../migrations/002-volume-records.ts';
 import type { ContainerConfig, VolumeMountConfig } from '../../api/container-config.ts';
 import { TASK_ID_LABEL } from '../../api/task-label.ts';
 import { StateDb } from '../../state/state-db.ts';
@@ -85,6 +86,7 @@ test('host volumes of version 0.2.0 are judged by their labels and containers', 
     await db.put('volume', name, old);
   }
   db.close();
+  await migrateVolumeRecords(join(fixture.root, 'data'));
   await fixture.open();
   await fixture.remove(id);
   expect(await isAllowed(task({ source: 'old-user' }))).toBe(true);

@@ -246,10 +246,6 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
     return volume;
   }
 
-  recoverOrigins(containers: readonly ContainerConfig[]): Promise<void> {
-    return this.#records.recoverOrigins(containers);
-  }
-
   async #create(
     spec: VolumeSpec,
     creator: 'mount' | 'user',

@@ -122,15 +122,3 @@ test.each([0, 1, 2])('a commit that crashed after %i renames is finished at star
   await commit({ replace: true });
   expect(content()).toBe('new');
 });
-
-test('a volume of 0.2.0 has a stable copy id that differs between hosts', async () => {
-  await db.put('volume', 'db', { name: 'db', createdAtMs: 1, labels: {}, options: {}, isAnonymous: false });
-  const ids = [];
-  for (const engineId of ['a', 'a', 'b']) {
-    await db.put('meta', 'engine-id', engineId);
-    await open();
-    ids.push(volumes.records()[0]?.copyId);
-  }
-  expect(ids[1]).toBe(ids[0]);
-  expect(ids[2]).not.toBe(ids[0]);
-});

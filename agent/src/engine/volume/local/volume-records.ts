@@ -1,17 +1,14 @@
-import { createHash } from 'node:crypto';
 import { rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
 import { hasEntries } from '../../../process/optional-files.ts';
-import type { ContainerConfig } from '../../api/container-config.ts';
 import type { StateDb } from '../../state/state-db.ts';
 import { newCopyId, type CommittedLineage, type CopyRecord } from '../copies/copy-state.ts';
 import type { LineageCommit } from '../copies/copy-tracker.ts';
 import { lineagePath, readLineageFile } from '../copies/saved-lineage.ts';
 import type { VolumePlugin } from '../plugin/plugin-storage.ts';
-import { hasOptions } from './mount-options.ts';
 import type { VolumeSets } from './set/volume-sets.ts';
 import {
   completeSwap,
@@ -26,19 +23,16 @@ export interface VolumeRecord extends CopyRecord {
   readonly labels: Readonly<Record<string, string>>;
   readonly options: Readonly<Record<string, string>>;
   readonly isAnonymous: boolean;
-  /** Whether a task has mounted it by name. Unknown after a transfer, and for volumes of versions up to 0.3.0. */
+  /** Whether a task has mounted it by name. Absent if unknown, as after a transfer. */
   readonly wasUsedByTask?: boolean | undefined;
   /** Absent for the `local` driver. */
   readonly plugin?: VolumePlugin;
   /**
    * The source of the driver options: a container's mount, or a user who created the volume directly. Absent without
-   * options, and in records of versions up to 0.2.0.
+   * options, and if it is unknown.
    */
   readonly origin?: 'mount' | 'user';
 }
-
-/** Versions up to 0.2.0 did not store a copy id. */
-type StoredRecord = Omit<VolumeRecord, 'copyId'> & { readonly copyId?: string };
 
 export interface CommitRequest extends LineageCommit {
   readonly replace: boolean;
@@ -49,7 +43,6 @@ export interface CommitRequest extends LineageCommit {
 /** Files that a volume set has put in place. */
 export type InstallRequest = LineageCommit & Pick<CommitRequest, 'labels'>;
 
-/** Versions up to 0.2.0 would treat the record of a plugin volume as an empty local volume, so they must not see it. */
 const kindOf = (record: VolumeRecord | undefined): 'volume' | 'plugin-volume' =>
   record?.plugin === undefined ? 'volume' : 'plugin-volume';
 
@@ -64,17 +57,8 @@ export class VolumeRecords {
     this.#sets = sets;
     this.#root = root;
     this.#db = db;
-    const engineId = db.load('meta').get('engine-id');
     for (const [name, value] of [...db.load('plugin-volume'), ...db.load('volume')]) {
-      const record = value as StoredRecord;
-      // The tasks of a global service can create their volumes in the same millisecond, hence the engine id.
-      const copyId =
-        record.copyId ??
-        createHash('sha256')
-          .update(JSON.stringify([engineId, name, record.createdAtMs]))
-          .digest('hex')
-          .slice(0, 32);
-      this.#records.set(name, { ...record, copyId });
+      this.#records.set(name, value as VolumeRecord);
     }
   }
 
@@ -129,17 +113,6 @@ export class VolumeRecords {
       await rmdir(this.mountpoint(record.name))
         .then(() => rmdir(directory))
         .catch(() => undefined);
-    }
-  }
-
-  /** Versions up to 0.2.0 did not record the origin of a volume. The containers that they left show it. */
-  async recoverOrigins(containers: readonly ContainerConfig[]): Promise<void> {
-    for (const mount of containers.flatMap(({ mounts = [] }) => mounts)) {
-      const isDeclared = mount.type === 'volume' && hasOptions(mount.driverOptions);
-      const record = isDeclared ? this.get(mount.source ?? '') : undefined;
-      if (record !== undefined && record.origin === undefined) {
-        await this.put({ ...record, origin: 'mount' });
-      }
     }
   }
 

@@ -14,13 +14,13 @@ export const fileSchema = z.object({
     z.object({
       manifestDigest: digestSchema,
       taggedAtMs: z.number(),
-      usedAtMs: z.number().optional(),
+      usedAtMs: z.number(),
       isAnonymous: z.boolean().optional(),
       repositories: z.array(z.string()).default([]),
     }),
   ),
   references: z.record(z.string(), referenceTargetSchema),
-  convertedLayers: z.record(z.string(), convertedLayerSchema).default({}),
+  convertedLayers: z.record(z.string(), convertedLayerSchema),
 });
 
 /** Adds the repositories of full references to those that an image has had. */

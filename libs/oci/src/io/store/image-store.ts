@@ -435,9 +435,7 @@ export class ImageStore {
     )) {
       try {
         this.#images.set(id, { ...(await this.#read(manifestDigest, taggedAtMs)), repositories });
-        // Earlier releases did not store the last use, which may have been a moment ago.
-        this.#usedAtMs.set(id, usedAtMs ?? Date.now());
-        this.#hasUnsavedUse ||= usedAtMs === undefined;
+        this.#usedAtMs.set(id, usedAtMs);
         if (isAnonymous === true) {
           this.#anonymous.add(id);
         }
