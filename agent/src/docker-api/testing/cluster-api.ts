@@ -3,6 +3,7 @@ import type {
   CallInput,
   ClusterView,
   LogLine,
+  NodeView,
   Operation,
   ResponseOf,
   ServiceView,
@@ -16,6 +17,7 @@ import {
   MANAGER_LEVEL,
   SESSION_LEVEL,
   SESSION_LEVEL_LABEL,
+  type Node,
   type Service,
   type Secret,
 } from '@skep/model';
@@ -126,10 +128,10 @@ const HANDLERS: { readonly [O in Operation]?: Handler<O> } = {
   getUnlockKey: () => ({ unlockKey: null }),
   rotateUnlockKey: () => ({ unlockKey: 'SWMKEY-1-rotated' }),
 
-  listNodes: (tx) => ({ items: tx.list('node') }),
-  getNode: (tx, { params }) => resolveNode(tx, params.node),
+  listNodes: (tx) => ({ items: tx.list('node').map((node) => nodeView(tx, node)) }),
+  getNode: (tx, { params }) => nodeView(tx, resolveNode(tx, params.node)),
   putNode: (tx, { params, query, body }) => ({
-    item: updateNode(tx, { ...params, ...versionOf(query), spec: body }),
+    item: nodeView(tx, updateNode(tx, { ...params, ...versionOf(query), spec: body })),
   }),
   removeNode: (tx, { params, query }) => removeNode(tx, { ...params, force: query?.force === true }),
 
@@ -202,8 +204,15 @@ function patchPayload(
 
 const withoutData = ({ data: _data, ...payload }: Secret): Omit<Secret, 'data'> => payload;
 
-const clusterView = ({ failover: _failover, caRotation: _rotation, ...cluster }: Cluster): ClusterView =>
-  cluster;
+const clusterView = ({ failover: _failover, caRotation: _rotation, ...cluster }: Cluster): ClusterView => ({
+  ...cluster,
+  deployerPermissions: cluster.deployerRights,
+});
+
+const nodeView = (tx: ReadTx, node: Node): NodeView => ({
+  ...node,
+  systemReserved: requireCluster(tx).systemReserved,
+});
 
 function serviceView(tx: ReadTx, service: Service): ServiceView {
   return {
