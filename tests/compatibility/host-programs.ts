@@ -52,10 +52,13 @@ export class HostPrograms {
     return this.#restart(this.#todayArgv, VERSION);
   }
 
-  async #restart(argv: readonly string[], version: string): Promise<void> {
+  /** Stops swarmd and the manager. The containers keep running. */
+  async stop(): Promise<void> {
     const host = this.#host;
     const { agent, manager } = host;
-    await host.killAgent();
+    if (agent !== undefined) {
+      await host.killAgent();
+    }
     // A manager outlives swarmd, and swarmd 0.1.0 does not replace a manager of another version.
     if (manager !== undefined) {
       await host.killManager();
@@ -67,15 +70,30 @@ export class HostPrograms {
       () => !pids.some((pid) => existsSync(`/proc/${String(pid)}`)),
       START,
     );
+  }
+
+  /** Starts the current build on a stopped host, without waiting for its manager. */
+  startToday(): Promise<void> {
+    return this.#start(this.#todayArgv, VERSION);
+  }
+
+  async #restart(argv: readonly string[], version: string): Promise<void> {
+    const isManager = this.#host.manager !== undefined;
+    await this.stop();
+    await this.#start(argv, version);
+    if (isManager) {
+      await waitForManager(this.#host, version);
+    }
+  }
+
+  async #start(argv: readonly string[], version: string): Promise<void> {
+    const host = this.#host;
     await must(host.enter(['sh', '-c', `"$@" </dev/null >>${host.paths.agentLog} 2>&1 &`, 'sh', ...argv]));
     await waitUntil(
       `swarmd ${version} runs on ${host.paths.name}`,
       async () => host.agent !== undefined && (await tryGet(host, '/local/v1/info'))?.['version'] === version,
       START,
     );
-    if (manager !== undefined) {
-      await waitForManager(host, version);
-    }
   }
 }
 

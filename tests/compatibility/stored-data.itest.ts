@@ -99,6 +99,15 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     }, EVENTUALLY);
   }
 
+  /** Cuts the power again when the manager is writing its copy of the state, or has just begun to propose the migration. */
+  async function crashDuringMigration(): Promise<void> {
+    const hasBegun = (): boolean => find('raft/before-migration.*').length > 0;
+    await vi.waitUntil(hasBegun, { timeout: EVENTUALLY.timeout, interval: 1 });
+    process.kill(host().manager!.pid, 'SIGSTOP');
+    await fixture.lab.crash('h1');
+    await fixture.lab.start('h1');
+  }
+
   beforeAll(async () => {
     writeFileSync(file('passphrase'), 'correct horse battery');
     const programs = new HostPrograms(host());
@@ -134,6 +143,9 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     await fixture.lab.crash('h1');
     await must(['cp', '-a', ...find('postgres'), file('crashed-postgres')]);
     await fixture.lab.start('h1');
+    if (!isFirstTier()) {
+      await crashDuringMigration();
+    }
     if (!hasPostgresOf(release)) {
       await programs.switchToToday();
     }
@@ -179,17 +191,11 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     }, EVENTUALLY);
   });
 
-  test("binds services to their volumes and keeps the release's default for volume failover", async () => {
-    const doctor = async (): Promise<string> => (await fixture.swarm('h1', 'doctor')).stdout;
+  test('binds services to their volumes, and turns volume failover off', async () => {
     await vi.waitFor(async () => {
       expect(await fixture.swarmOk('h1', 'volume', 'ls')).toMatch(/^rows +h1 .* bound +db /m);
     }, EVENTUALLY);
-    if (release.storeLevel < 7) {
-      expect(await doctor()).toContain('db: compress is ignored');
-      expect(await doctor()).toMatch(/\bdb\b[^\n]* would start.*--volume-failover=false/s);
-      await fixture.swarmOk('h1', 'update', '--volume-failover=false');
-    }
-    expect(await doctor()).not.toContain('--volume-failover');
+    expect(await get(host(), '/api/v1/cluster')).toMatchObject({ volumeFailover: false });
   });
 
   test.each(release.hasVolumeBackups ? ['data'] : [])(

@@ -3,10 +3,11 @@ import { join } from 'node:path';
 
 import { beforeAll, expect, test, vi } from 'vitest';
 
+import { VERSION } from '@skep/kernel';
 import type { Host } from '@skep/lab';
 
 import { LabFixture } from '../integration/lab-fixture.ts';
-import { HostPrograms, runReleasedCli } from './host-programs.ts';
+import { HostPrograms, runReleasedCli, waitForManager } from './host-programs.ts';
 import { RELEASES } from './releases.ts';
 import { EVENTUALLY, post } from './sample-cluster.ts';
 
@@ -23,11 +24,6 @@ const programs = new Map<string, HostPrograms>();
 const swarm = (line: string): Promise<string> => fixture.swarmOk('h1', ...line.split(' '));
 
 const releasedCli = (line: string): Promise<void> => runReleasedCli(release, host('h1'), line.split(' '));
-
-async function upgrade(name: string): Promise<void> {
-  await programs.get(name)!.switchToToday();
-  await fixture.lab.waitReady(3, EVENTUALLY.timeout);
-}
 
 /** Runs a script in the container of a service, as soon as the node has one. */
 const inTask = (node: string, service: string, script: string): Promise<string> =>
@@ -81,19 +77,13 @@ beforeAll(async () => {
   await append('h3');
 });
 
-test('a volume moves from a node of the release to an upgraded one, and back', async () => {
-  await upgrade('h1');
-  await upgrade('h2');
-  await swarm('volume move shop_rows --to h2 --replace');
-  expect(await append('h2')).toBe('h2 h3 h2');
-  await swarm('volume move shop_rows --to h3 --replace');
-  expect(await append('h3')).toBe('h2 h3 h2 h3');
-});
-
 test('the upgrade keeps the current copy and its backup', async () => {
-  await upgrade('h3');
+  await Promise.all([...programs.values()].map((each) => each.stop()));
+  await Promise.all([...programs.values()].map((each) => each.startToday()));
+  await waitForManager(host('h1'), VERSION);
+  await fixture.lab.waitReady(3, EVENTUALLY.timeout);
   await swarm('service update --force shop_db');
-  expect(await append('h3')).toBe('h2 h3 h2 h3 h3');
+  expect(await append('h3')).toBe('h2 h3 h3');
   const copies = await swarm('volume ls');
   expect(copies).toMatch(/^shop_rows +h3 .* bound +\w+_db +(now|\d\w* ago)/m);
   expect(copies).toMatch(/^shop_rows +h2 .* stale /m);
@@ -113,5 +103,5 @@ test('a state that the release saved before the moves finds the current copy', a
   await swarm(`restore ${file('state.backup')} ${PASSPHRASE} --advertise-addr ${host('h1').paths.address}`);
   await expect.poll(() => swarm('volume ls'), EVENTUALLY).toMatch(/^shop_rows +h3 .* bound /m);
   await swarm('service update --force shop_db');
-  expect(await append('h3')).toBe('h2 h3 h2 h3 h3 h3');
+  expect(await append('h3')).toBe('h2 h3 h3 h3');
 });

@@ -92,6 +92,25 @@ describe('the migration', () => {
     expect(follower.snapshot()).toEqual(leader.snapshot());
   });
 
+  test.each([1, 2, 3])('starts over after a power loss that leaves %i of its 4 entries', (count) => {
+    const stores = [0, 1].map(() => oldStore({ cluster: [cluster] }));
+    const volumes = Array.from({ length: 450 }, (_, index) => merge(volume(`v${String(index)}`)));
+    stores.forEach((store) => applyOldEntry(store, volumes));
+    const [interrupted, complete] = stores as [Store, Store];
+    const plans = interrupted.planMigration({ nowMs: 1 });
+    expect(plans).toHaveLength(4);
+    plans.slice(0, count).forEach((planned, index) => {
+      interrupted.apply(toEntry(planned, { newId: () => `lost${String(index)}` }), 3 + index);
+    });
+    const restarted = restored(interrupted);
+    const objectsOf = (store: Store) => {
+      migrate(store);
+      const objects = KINDS.flatMap((kind): { id: string }[] => store.view().list(kind));
+      return Object.fromEntries(objects.map((object) => [object.id, { ...object, version: 0 }]));
+    };
+    expect(objectsOf(restarted)).toEqual(objectsOf(complete));
+  });
+
   test('is rejected, and drops nothing, if an entry that prepares it was lost', () => {
     const store = oldStore({ cluster: [cluster] });
     applyOldEntry(store, [merge(volume('data'))]);
