@@ -12,7 +12,7 @@ import { DEFAULT_ADDRESS_POOLS, DEFAULT_SUBNET_PREFIX_LENGTH } from './defaults.
 import { describeRange, isSummaryRoute, type HostRange } from './host-ranges.ts';
 import type { Network } from './network.ts';
 
-/** The default pool of Docker, and of clusters created before 0.4.0. */
+/** The default pool of Docker. */
 export const DOCKER_ADDRESS_POOL = '10.0.0.0/8';
 
 const POOLS_MAX = 16;

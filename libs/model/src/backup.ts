@@ -100,9 +100,9 @@ export const SavedVolume = z.strictObject({
   /** The host name. An empty `name` means that the node's volumes could not be listed. */
   node: z.string(),
   name: z.string(),
-  /** Identifies the data across moves and restores. Absent for a copy by 0.2.0. */
+  /** Identifies the data across moves and restores. Absent if the backup does not record it. */
   dataId: z.string().optional(),
-  /** Absent for a copy by 0.3.0 or earlier. */
+  /** Absent if the backup does not record it. */
   clock: DataClock.optional(),
   /** The stack that it belongs to. */
   stack: z.string().optional(),
@@ -114,7 +114,7 @@ export const SavedVolume = z.strictObject({
   sizeBytes: z.int().optional(),
   /** What this backup added to the destination. */
   uploadedBytes: z.int().optional(),
-  /** How long its containers were frozen. Absent for a copy by 0.2.0, which is not the state of one instant. */
+  /** How long its containers were frozen. Absent if they were not, so that the copy is not the state of one instant. */
   frozenMs: z.int().optional(),
   /** Set if the volume could not be backed up. */
   error: z.string().optional(),

@@ -52,7 +52,7 @@ const DnsApi = z
       .string()
       .max(230)
       .regex(/^[a-z0-9][a-z0-9-]*(\.[a-z0-9-]+)+$/, 'must be a domain in lower case, such as example.com'),
-    /** The credentials by name. Older managers omit only a field called `secret` from their responses. */
+    /** The credentials by name. Responses omit them. */
     secret: z.record(z.string().max(64), z.string().max(8192)),
   })
   .superRefine(({ name, secret }, context) => {
@@ -113,10 +113,7 @@ export const DEFAULT_CERTIFICATE_SETTINGS: CertificateSettings = {
 
 export const CERTIFICATE_CONFIG_ID = 'default';
 
-/**
- * The singleton with the settings and keys of the issuers. It is not part of the cluster object, because older managers
- * return the unknown fields of that object to clients.
- */
+/** The singleton with the settings and keys of the issuers. */
 export const CertificateConfig = z.strictObject({
   ...objectMetaShape,
   settings: CertificateSettings.optional(),

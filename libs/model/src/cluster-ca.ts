@@ -15,10 +15,7 @@ export const ClusterCa = z.strictObject({
 });
 export type ClusterCa = z.infer<typeof ClusterCa>;
 
-/**
- * The root that signs, with all keys that a rotation stores. They must stay in here: managers of 0.1.0 and 0.2.0
- * return unknown fields of the cluster to every viewer, but not those of `ca`.
- */
+/** The root that signs, with all keys that a rotation stores. */
 export const SigningCa = z.strictObject({
   ...ClusterCa.shape,
   /** The key of `caRotation.other`, until the phase `retire`. */

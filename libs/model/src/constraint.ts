@@ -103,8 +103,8 @@ export function parseConstraints(texts: readonly string[]): Result<Constraint[]>
 const MATCHES_NO_NODE: Constraint = { key: 'node.id', operator: '==', value: '' };
 
 /**
- * Returns the parsed constraints of a stored placement. It checks only the syntax, because older versions stored any
- * value for `node.ip`.
+ * Returns the parsed constraints of a stored placement. It checks only the syntax, so that a stored
+ * `node.ip` that is no address matches no node instead of failing.
  */
 export function constraintsOf(placement: Placement | undefined): readonly Constraint[] {
   return (placement?.constraints ?? []).map((text) => {

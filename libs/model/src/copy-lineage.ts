@@ -4,7 +4,7 @@ import { SwarmError, defined } from '@skep/kernel';
 import { advanceClock, mergeClocks } from './data-versions.ts';
 import type { CopyLineage, CopyMark, DataClock } from './volume.ts';
 
-/** The lineage of a new copy, or of one that an earlier version created. */
+/** The lineage of a new copy, or of one that has none. */
 export const newLineage = (dataId: string, writer: string): CopyLineage => ({
   dataId,
   clock: { [writer]: 1 },

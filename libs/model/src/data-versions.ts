@@ -37,7 +37,7 @@ export function advanceClock(clock: DataClock, writer: string): DataClock {
   return mergeClocks([others, { [writer]: count + 1 }]);
 }
 
-/** A copy on a node or in a backup. Versions up to 0.3.0 recorded no clock. */
+/** A copy on a node or in a backup. A backup may have no clock. */
 export interface DataCandidate {
   readonly dataId?: string | undefined;
   readonly clock?: DataClock | undefined;

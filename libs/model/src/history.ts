@@ -78,7 +78,7 @@ export const AuditRecord = z.strictObject({
   outcome: z.enum(['ok', 'denied', 'failed']),
   /** A field-level summary of the change, or the reason for the denial or failure. Never contains secret values. */
   detail: z.string().optional(),
-  /** `detail` as codes with parameters. Absent for free text, and in entries of 0.1.0 and 0.2.0. */
+  /** `detail` as codes with parameters. Absent for free text. */
   detailParts: z.array(AuditDetailPart).optional(),
   requestId: z.string(),
   /** The project that owns the target. Absent for the default project and for cluster objects. */

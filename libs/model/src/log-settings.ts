@@ -32,7 +32,7 @@ type Driver = NonNullable<LogSettings['driver']>;
 /** The same bound as that of Docker's `local` driver: 100 MiB per container. */
 const DEFAULT_BOUND = { 'max-size': '20m', 'max-file': '5' };
 
-/** The default log driver of new clusters. */
+/** The default of `Cluster.logDriver`. */
 export const DEFAULT_LOG_DRIVER: Driver = { name: 'json-file', options: DEFAULT_BOUND };
 
 /**

@@ -29,7 +29,7 @@ const ALL_LABELS = Object.values(POLICY_LABELS);
 export const hasNetworkPolicy = ({ labels }: Labelled): boolean =>
   labels !== undefined && ALL_LABELS.some((label) => labels[label] !== undefined);
 
-/** Returns the policy of a service of `project`. An invalid label, which an earlier version may have stored, allows nothing. */
+/** Returns the policy of a service of `project`. An invalid label allows nothing. */
 export function networkPolicyOf({ labels }: Labelled, project: string): NetworkPolicy {
   const from = readSetting(labels, POLICY_LABELS.allowFrom);
   const to = readSetting(labels, POLICY_LABELS.allowTo);

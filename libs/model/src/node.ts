@@ -30,10 +30,7 @@ export const HOST_NETWORKS_LABEL = 'skep.host-networks';
 /** The engine label with a node's image port, if it was chosen automatically because the default was in use. */
 export const IMAGE_PORT_LABEL = 'skep.image-port';
 
-/**
- * The engine label with an agent's session level. Both sides reject messages with unknown fields, and managers serve
- * older agents during an upgrade.
- */
+/** The engine label with an agent's `SESSION_LEVEL`. */
 export const SESSION_LEVEL_LABEL = 'skep.session-level';
 
 /** The attributes that a node reports when it opens a session. */
@@ -81,7 +78,7 @@ export const ManagerStatus = z.strictObject({
   isLeader: z.boolean(),
   /** Address of the REST API and console, `https://host:port`. */
   apiUrl: z.string().optional(),
-  /** The manager level that it reports; absent for 0.1.0. See docs/internals/store.md. */
+  /** The `MANAGER_LEVEL` that it has reported. */
   level: z.int().nonnegative().optional(),
 });
 export type ManagerStatus = z.infer<typeof ManagerStatus>;

@@ -84,10 +84,7 @@ export const NotificationChannel = z.strictObject({
   place: z.discriminatedUnion('type', [WebhookDestination, MailDestination]),
   ...notificationFilterShape,
   setAtMs: z.int(),
-  /**
-   * The URL, signing key and password. They are encrypted, because an older manager returns unknown fields of the
-   * cluster object to every reader.
-   */
+  /** The URL, signing key and password, encrypted. */
   sealed: z.string().max(32_768),
 });
 export type NotificationChannel = z.infer<typeof NotificationChannel>;

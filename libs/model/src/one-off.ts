@@ -44,7 +44,6 @@ export type OneOffOptions = z.infer<typeof OneOffOptions>;
 /**
  * Marks a task of `swarm run` or of a `pre_start` step. The `serviceId` of such a task is not that of a service, so
  * nothing that looks at a service's tasks sees it: it is no replica and no load balancer backend.
- * Older managers remove it as a task without a service.
  */
 export const OneOff = z.strictObject({
   /** The service whose spec the task has. */

@@ -5,7 +5,7 @@ export const REBALANCE_LABEL = 'skep.rebalance';
 export const REBALANCE_CHOICES = ['default', 'true', 'false'] as const;
 export type RebalanceChoice = (typeof REBALANCE_CHOICES)[number];
 
-/** Older versions accepted any value, so an unknown one counts as `false`. */
+/** An unknown value counts as `false`. */
 export function rebalanceChoiceOf(labels: Readonly<Record<string, string>> | undefined): RebalanceChoice {
   const label = labels?.[REBALANCE_LABEL];
   if (label === undefined) {

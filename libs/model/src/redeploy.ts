@@ -49,10 +49,7 @@ export function availableImageOf(service: {
   return available !== undefined && pinnedDigestOf(available.image) === pinned ? undefined : available;
 }
 
-/**
- * The redeploy webhook of a service. It is not a field of the service, because an older manager would return that field
- * to every reader. Rotation replaces the object.
- */
+/** The redeploy webhook of a service. It is not a field of the service, which every reader sees. Rotation replaces the object. */
 export const ServiceWebhook = z.strictObject({
   ...objectMetaShape,
   /** Stored in full, because it is the key of HMAC signatures. */

@@ -243,7 +243,7 @@ export const hasAccessList = ({ allow, basicAuth, maintenanceAllow }: Route): bo
 const NO_ROUTES: readonly Route[] = [];
 const parsedSpecs = new WeakMap<RouteSource, readonly Route[]>();
 
-/** Returns the routes of a stored spec. Invalid labels, which earlier versions accepted, give no routes. */
+/** Returns the routes of a stored spec. Invalid labels give no routes. */
 export function routesOf(spec: RouteSource): readonly Route[] {
   if (spec.labels === undefined) {
     return NO_ROUTES;

@@ -163,15 +163,13 @@ export const UpdateStatus = z.strictObject({
   startedAtMs: z.int(),
   completedAtMs: z.int().optional(),
   message: z.string(),
-  /** The actor who paused it. Absent when failures paused it, and when 0.2.0 wrote the status. */
+  /** The actor who paused it. Absent when failures paused it. */
   pausedBy: z.string().optional(),
-  /**
-   * The number of slots whose new task failed in a completed update. Absent if zero, and when 0.2.0 wrote the status.
-   */
+  /** The number of slots whose new task failed in a completed update. Absent if zero. */
   failedSlots: z.int().positive().optional(),
   /**
    * The update restores an earlier revision of the service or its stack. It has the states and the policy of an update,
-   * and is reported as a rollback. A leader up to 0.2.0 drops the field.
+   * and is reported as a rollback.
    */
   isRevisionRollback: z.literal(true).optional(),
   /** Why the update was paused or rolled back. It outlasts the failed task. */

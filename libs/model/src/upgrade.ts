@@ -46,10 +46,7 @@ export type UpgradeNode = z.infer<typeof UpgradeNode>;
 export const UpgradeState = z.enum(['running', 'paused', 'done', 'cancelled']);
 export type UpgradeState = z.infer<typeof UpgradeState>;
 
-/**
- * A cluster upgrade or downgrade. The object is replaced instead of updated, because older managers ignore it. `run`
- * identifies the upgrade across replacements.
- */
+/** A cluster upgrade, or its undoing. Each change replaces the object, and `run` identifies the upgrade across replacements. */
 export const Upgrade = z.strictObject({
   ...objectMetaShape,
   run: z.string(),

@@ -44,7 +44,7 @@ export function readSetting(labels: Labels | undefined, label: string): Result<u
   return value.ok ? value : invalid(`label ${label}: ${value.error.message}`);
 }
 
-/** Like {@link readSetting}, but an invalid value, which an earlier version may have stored, counts as absent. */
+/** Like {@link readSetting}, but an invalid value counts as absent. */
 export function settingValue<L extends SettingLabel>(labels: Labels | undefined, label: L): ValueOf<L> {
   const value = readSetting(labels, label);
   return value.ok ? value.value : settingValue(undefined, label);
