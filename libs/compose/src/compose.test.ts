@@ -2,7 +2,6 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
 import { parseStack } from './parse-stack.ts';
-import { splitWords } from './shape/scalars.ts';
 import { parseShortPort, parseShortVolume } from './specs/short-syntax.ts';
 
 const parse = (
@@ -261,15 +260,6 @@ describe('short syntax', () => {
 
   test.each(['', 'a:b', './x:y', 'a:/b:ro:x', ':/b'])('rejects the volume "%s"', (text) => {
     expect(parseShortVolume(text).ok).toBe(false);
-  });
-
-  test.each<[string, string[]]>([
-    ['a b  c', ['a', 'b', 'c']],
-    [`sh -c "echo 'hi there'"`, ['sh', '-c', "echo 'hi there'"]],
-    ['a\\ b', ['a b']],
-    [`'' x`, ['', 'x']],
-  ])('splits %s into shell words', (text, words) => {
-    expect(splitWords(text)).toEqual(words);
   });
 });
 

@@ -24,7 +24,7 @@ export type { BuildRecipe, StackBuild } from './builds/builds.ts';
 export type { PayloadSpec } from './specs/payload-spec.ts';
 export { parseShortPort } from './specs/short-syntax.ts';
 export { withoutSecrets, type StoredText } from './files/stored-text.ts';
-export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts';
+export { describeUnset, parseEnvFile } from './text/env-file.ts';
 export { variablesBudget } from './text/limits.ts';
 export { parseTemplate, type TemplateResult } from './template/parse-template.ts';
 export { listNames, mergeServices } from './diagnostics/warnings.ts';

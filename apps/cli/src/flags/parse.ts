@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 
-import { parseShortPort, withoutComment } from '@skep/compose';
+import { parseEnvFile, parseShortPort } from '@skep/compose';
 import {
   SwarmError,
+  decodeText,
   defined,
   errorMessage,
   ownValue,
@@ -10,6 +11,7 @@ import {
   parseDurationMs,
   type Result,
 } from '@skep/kernel';
+import { hasUnterminatedQuote, splitWords } from '@skep/kernel/split-words';
 import {
   PLAIN_LIMITS,
   bindRecursion,
@@ -23,6 +25,8 @@ import {
   type ServiceMode,
 } from '@skep/model';
 import { VARIABLE_TARGET_PREFIX, variableNameProblem } from '@skep/model/secret-variables';
+
+import { note } from '../terminal/output.ts';
 
 function throwInvalid(message: string): never {
   throw new SwarmError('invalid_argument', message);
@@ -304,7 +308,7 @@ export function parseEnvironment(
 ): string[] {
   const merged = new Map<string, string>();
   for (const file of files ?? []) {
-    for (const [key, value] of readEnvLines(readText('--env-file', file))) {
+    for (const [key, value] of readEnvFile(file)) {
       merged.set(key, value);
     }
   }
@@ -321,12 +325,25 @@ export function parseEnvironment(
   return [...merged].map(([key, value]) => `${key}=${value}`);
 }
 
+/** Values are literal, as with Docker's `--env-file`, so a `$` in a password needs no escape. */
+function readEnvFile(file: string): ReadonlyMap<string, string> {
+  const { values, problems } = parseEnvFile(readText('--env-file', file), {
+    file,
+    isLiteral: true,
+    valueOf: (name) => ownValue(process.env, name),
+  });
+  problems.forEach(({ line, message }) => note(`${file}:${String(line)}: warning: ${message}`));
+  return values;
+}
+
 function readText(flag: string, file: string): string {
+  let bytes: Buffer;
   try {
-    return readFileSync(file, 'utf8');
+    bytes = readFileSync(file);
   } catch (error) {
     return throwInvalid(`${flag}: cannot read "${file}": ${errorMessage(error)}`);
   }
+  return unwrapFlag(flag, decodeText(bytes, file));
 }
 
 /** Converts `name:ip` to a line of /etc/hosts. */
@@ -345,50 +362,15 @@ export function parseUlimit(text: string): NonNullable<ContainerSpec['ulimits']>
     : { name: match[1] ?? '', soft: Number(match[2]), hard: Number(match[3] ?? match[2]) };
 }
 
-/** Matches one segment of a word: quoted, escaped or bare. */
-const WORD_PART = /'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^\s'"\\]+)/y;
-
-/** Splits a command line into words, with shell quoting rules. */
-export function splitWords(text: string): string[] {
-  const words: string[] = [];
-  let position = 0;
-  let isInWord = false;
-  while (position < text.length) {
-    WORD_PART.lastIndex = position;
-    const match = WORD_PART.exec(text);
-    if (match === null) {
-      isInWord = /\s/.test(text[position] ?? '') ? false : throwInvalid(`"${text}": unterminated quote`);
-      position += 1;
-      continue;
-    }
-    const [, single, double, escaped, bare = ''] = match;
-    const part = single ?? double?.replace(/\\(["\\$`])/g, '$1') ?? escaped ?? bare;
-    words.push(isInWord ? `${words.pop() ?? ''}${part}` : part);
-    isInWord = true;
-    position = WORD_PART.lastIndex;
-  }
-  return words;
+/** Splits a command line into words, as a Compose file does. */
+export function parseCommand(text: string): string[] {
+  return hasUnterminatedQuote(text) ? throwInvalid(`"${text}": unterminated quote`) : splitWords(text);
 }
 
 /** Drops undefined properties. Returns undefined if none remain. */
 export function compact<T extends object>(value: T): T | undefined {
   const entries = Object.entries(value).filter(([, item]) => item !== undefined);
   return entries.length === 0 ? undefined : (Object.fromEntries(entries) as T);
-}
-
-/** Parses an env file: `KEY=value` lines, `#` comments, an optional `export`, and quotes around values. */
-function readEnvLines(text: string): [string, string][] {
-  return text.split(/\r?\n/).flatMap((line): [string, string][] => {
-    const split = line.indexOf('=');
-    const key = /^(?:export\s+)?([A-Za-z_][A-Za-z0-9_.-]*)$/.exec(line.slice(0, split).trim())?.[1];
-    if (split === -1 || key === undefined) {
-      return [];
-    }
-    const value = line.slice(split + 1).trim();
-    const quote = value.charAt(0);
-    const isQuoted = value.length > 1 && (quote === '"' || quote === "'") && value.endsWith(quote);
-    return [[key, isQuoted ? value.slice(1, -1) : withoutComment(value)]];
-  });
 }
 
 export function parseNanoCpus(flag: string, text: string | undefined): number | undefined {

@@ -19,7 +19,7 @@ import {
   parseNetworkFlag,
   parsePublishFlag,
   parseUlimit,
-  splitWords,
+  parseCommand,
 } from '../flags/parse.ts';
 import { parseReservedPorts } from '../flags/reserved-ports.ts';
 import { parseDockerAddress } from '../migrate/docker/endpoint.ts';
@@ -81,7 +81,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   capability: matches(/^[a-z_]+$/i, 'a name such as NET_ADMIN'),
   cidr: matches(/^[\da-f.:]+\/\d{1,3}$/i, 'a subnet such as 10.5.0.0/24'),
   column: nonEmpty,
-  command: (text) => splitWords(text),
+  command: (text) => parseCommand(text),
   config: (text) => parseFileFlag(text, '/'),
   count: integer,
   cpus: between(0, 100_000),

@@ -1,3 +1,4 @@
+import { splitWords } from '@skep/kernel/split-words';
 import type { ServiceSpec } from '@skep/model';
 import { AT_MOST_ONCE_LABEL } from '@skep/model/at-most-once';
 import { PEER_DISCOVERY_LABEL } from '@skep/model/peer-discovery';
@@ -6,7 +7,6 @@ import { isRouteLabel } from '@skep/model/route-labels';
 import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 
 import { applyPatch, type Patch } from '../changes/patch.ts';
-import { parseSizeField, splitWords } from './command-line.ts';
 import { mountOf, tmpfsErrorOf } from './mount-rows.ts';
 import { attachmentOf } from './network-rows.ts';
 import { linesOf, parseOption, splitPair } from './option-text.ts';
@@ -21,6 +21,7 @@ import {
   type ServiceForm,
 } from './service-form.ts';
 import { optionsFor } from './spec-options.ts';
+import { parseSizeField } from './unit-fields.ts';
 import { envOfRows, variableErrors } from './variable-rows.ts';
 
 interface Parsed<T> {
@@ -199,8 +200,8 @@ function containerOf(form: ServiceForm, parser: FieldParser): ServiceSpec['task'
   return {
     image: form.image.trim(),
     ...(env.length === 0 ? {} : { env }),
-    ...(form.command.trim() === '' ? {} : { command: [...splitWords(form.command)] }),
-    ...(form.args.trim() === '' ? {} : { args: [...splitWords(form.args)] }),
+    ...(form.command.trim() === '' ? {} : { command: splitWords(form.command) }),
+    ...(form.args.trim() === '' ? {} : { args: splitWords(form.args) }),
     ...(form.user.trim() === '' ? {} : { user: form.user.trim() }),
     ...(form.healthCommand.trim() === ''
       ? {}

@@ -1,9 +1,10 @@
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
+import { splitWords } from '@skep/kernel/split-words';
 import type { Mount } from '@skep/model';
 
 import { bytesText } from '../changes/value-text.ts';
-import { parseSizeField, splitWords } from './command-line.ts';
 import { splitPair } from './option-text.ts';
+import { parseSizeField } from './unit-fields.ts';
 
 export interface MountRow {
   readonly type: 'volume' | 'bind' | 'tmpfs';

@@ -1,8 +1,8 @@
 import { isRecord } from '@skep/kernel/json';
 
 import { durationText } from '../changes/value-text.ts';
-import { parseDurationField } from './command-line.ts';
 import type { OptionKind, SpecOption } from './spec-options.ts';
+import { parseDurationField } from './unit-fields.ts';
 
 export type OptionErrorCode = 'duration' | 'number' | 'ratio' | 'pairLine' | 'ulimitLine';
 

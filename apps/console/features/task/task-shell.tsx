@@ -4,9 +4,10 @@ import { PanelBottom, Play, SquareX } from 'lucide-react';
 import { useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { splitWords } from '@skep/kernel/split-words';
+
 import { DOCK_KEY, sendDockRequest, takeTypeAhead } from '../../components/dock/dock-requests.ts';
 import { isFull, parseDockState } from '../../components/dock/dock-tabs.ts';
-import { splitWords } from '../../edit/service/command-line.ts';
 import type { ShellTarget } from '../../terminal/browser-socket.ts';
 import { isShellOver, type ShellState } from '../../terminal/exec-session.ts';
 import { TerminalView, type TerminalHandle } from '../../terminal/terminal-view.tsx';

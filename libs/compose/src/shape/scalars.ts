@@ -1,3 +1,4 @@
+import { hasShellOperator, splitWords } from '@skep/kernel/split-words';
 import { parseBytes, parseDurationMs } from '@skep/kernel/units';
 
 import { asMap } from '../tree/merge.ts';
@@ -110,7 +111,7 @@ export const texts: Shape<string[]> = oneOrMore(text);
 export const commandLine: Shape<string[]> = byKind<string[]>({
   scalar: (cursor, report) => {
     const line = text(cursor, report);
-    if (line !== undefined && hasShellSyntax(line)) {
+    if (line !== undefined && hasShellOperator(line)) {
       const message =
         'no shell runs this command, so operators such as && ; | > become arguments; wrap it in sh -c "..." or write a list';
       report({ severity: 'warning', path: cursor.path, message });
@@ -119,27 +120,3 @@ export const commandLine: Shape<string[]> = byKind<string[]>({
   },
   list: list(text),
 });
-
-/** A quoted string, an escape, a command substitution, or any one character. */
-const TOKEN = /'([^']*)'?|"((?:[^"\\]|\\[^])*)"?|\\[^]?|`[^`]*`|\$\([^()]*\)|[^]/g;
-
-const hasShellSyntax = (line: string): boolean =>
-  [...line.matchAll(TOKEN)].some(([token]) => /^[;&|<>]$/.test(token));
-
-const unescaped = (part: string): string =>
-  part.replace(/\\([^]?)/g, (_all, char: string) => (char === 'n' ? '\n' : char === 't' ? '\t' : char));
-
-/** Splits a command line as Compose does: at whitespace, honouring quotes and backslashes, without any expansion. */
-export function splitWords(line: string): string[] {
-  const words: string[] = [];
-  let word: string | undefined;
-  for (const [token, singleQuoted, doubleQuoted] of line.matchAll(TOKEN)) {
-    if (!/^\s$/.test(token)) {
-      word = (word ?? '') + (singleQuoted ?? unescaped(doubleQuoted ?? token));
-    } else if (word !== undefined) {
-      words.push(word);
-      word = undefined;
-    }
-  }
-  return word === undefined ? words : [...words, word];
-}

@@ -14,6 +14,8 @@ export interface EnvFileOptions {
   readonly fallback?: (name: string) => string | undefined;
   /** Takes values literally, including quotes, comment markers and dollar signs. */
   readonly isRaw?: boolean | undefined;
+  /** Keeps dollar signs and backslashes, but removes quotes and comments. */
+  readonly isLiteral?: boolean;
 }
 
 export interface EnvFile {
@@ -51,20 +53,21 @@ export const describeUnset = (file: string, unset: readonly UnsetVariable[]): st
  * @throws LimitError with the file and line.
  */
 export function parseEnvFile(text: string, options: EnvFileOptions): EnvFile {
-  const { file, valueOf, fallback, isRaw = false, budget = variablesBudget() } = options;
+  const { file, valueOf, fallback, isRaw = false, isLiteral = false, budget = variablesBudget() } = options;
   const values = new Map<string, string>();
   const problems: { line: number; message: string }[] = [];
   const variables = new Set<string>();
   const unset: UnsetVariable[] = [];
-  const resolve = (key: string, { value, isLiteral }: Statement, line: number): string | undefined => {
+  const resolve = (key: string, statement: Statement, line: number): string | undefined => {
+    const { value } = statement;
     if (value === undefined) {
       variables.add(key);
       const inherited = valueOf(key);
       budget.spend(inherited?.length ?? 0);
       return inherited;
     }
-    if (isLiteral) {
-      return value;
+    if (isLiteral || statement.isLiteral) {
+      return isLiteral ? (statement.quoted ?? value) : value;
     }
     variablesIn(value).forEach((name) => variables.add(name));
     return substitute(value, {
@@ -168,6 +171,8 @@ function expandEntry(
 interface Statement {
   readonly name?: string;
   readonly value?: string;
+  /** The text between the quotes, with its escapes. */
+  readonly quoted?: string;
   /** The value is not interpolated. */
   readonly isLiteral: boolean;
   readonly problem?: string;
@@ -216,6 +221,7 @@ function statementAt(text: string, from: number, lineEnd: number): Statement {
           name,
           start,
           end: quoted.lastIndex,
+          quoted: inner,
           isLiteral: quote === "'",
           value: quote === "'" ? inner.replaceAll("\\'", "'") : withoutEscapes(inner),
         };
@@ -246,12 +252,6 @@ function rawAt(text: string, start: number): Statement {
 function endOfLine(text: string, from: number): number {
   const feed = text.indexOf('\n', from);
   return feed === -1 ? text.length : feed;
-}
-
-/** Removes an inline comment, which starts at a `#` after whitespace. */
-export function withoutComment(value: string): string {
-  const comment = /\s#/.exec(value);
-  return comment === null ? value : value.slice(0, comment.index).trimEnd();
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {

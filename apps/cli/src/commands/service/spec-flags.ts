@@ -9,7 +9,7 @@ import {
   keyValues,
   parseNanoCpus,
   parseNumber,
-  splitWords,
+  parseCommand,
 } from '../../flags/parse.ts';
 import { collect, type Command } from '../command.ts';
 
@@ -180,7 +180,7 @@ function containerPart(task: TaskSpec, flags: SpecFlags): Partial<TaskSpec['cont
     user: flags.user,
     dir: flags.workdir,
     hostname: flags.hostname,
-    command: flags.entrypoint === undefined ? undefined : splitWords(flags.entrypoint),
+    command: flags.entrypoint === undefined ? undefined : parseCommand(flags.entrypoint),
     stopSignal: flags.stopSignal,
     stopGracePeriodNs: parseDurationNs('--stop-grace-period', flags.stopGracePeriod),
     readOnly: flags.readOnly,

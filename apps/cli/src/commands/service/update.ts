@@ -5,7 +5,7 @@ import { hasAutoscaleLabels } from '@skep/model/autoscale-labels';
 
 import type { Connection } from '../../connection/connection.ts';
 import { qualify } from '../../connection/project.ts';
-import { parseCount, splitWords } from '../../flags/parse.ts';
+import { parseCount, parseCommand } from '../../flags/parse.ts';
 import { noteWarnings, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { collect, type Command } from '../command.ts';
@@ -101,7 +101,7 @@ export function applyUpdateFlags(
   const container = {
     ...task.container,
     ...(flags.image === undefined ? {} : { image: flags.image }),
-    ...(flags.args === undefined ? {} : { args: splitWords(flags.args) }),
+    ...(flags.args === undefined ? {} : { args: parseCommand(flags.args) }),
   };
   const update = updateConfigOf('update', flags, spec.update);
   const rollback = updateConfigOf('rollback', flags, spec.rollback);

@@ -5,7 +5,7 @@ import { SwarmError, defined, isSwarmError, parseDurationMs, unwrap } from '@ske
 import { compareTaskStates } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
-import { parseCount, splitWords } from '../../flags/parse.ts';
+import { parseCount, parseCommand } from '../../flags/parse.ts';
 import { note } from '../../terminal/output.ts';
 import type { Command } from '../command.ts';
 import { addProcessOptions, relayProcess, type ProcessOptions } from './process-relay.ts';
@@ -68,7 +68,7 @@ function startFrameOf(cmd: string[], options: RunOptions): RunStartFrame {
   return defined<RunStartFrame>({
     t: 'start',
     cmd,
-    entrypoint: entrypoint === undefined ? undefined : splitWords(entrypoint),
+    entrypoint: entrypoint === undefined ? undefined : parseCommand(entrypoint),
     // As in Docker, a name without a value passes on the local variable.
     env: options.env?.flatMap((line) => {
       const value = process.env[line];

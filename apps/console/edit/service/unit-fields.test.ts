@@ -3,29 +3,7 @@ import { expect, test } from 'vitest';
 
 import { textOfBase64, toBase64 } from '../files/base64.ts';
 import { variablesOf } from '../files/variables.ts';
-import { parseDurationField, parseSizeField, splitWords } from './command-line.ts';
-
-test.each([
-  ['', []],
-  ['  a  b ', ['a', 'b']],
-  ['sh -c "a b"', ['sh', '-c', 'a b']],
-  ["'it''s'", ['its']],
-  ['a\\ b', ['a b']],
-  ['""', ['']],
-  ['"a\\"b"', ['a"b']],
-  ["'open", ['open']],
-])('splits %j', (text, words) => {
-  expect(splitWords(text)).toEqual(words);
-});
-
-test('round-trips quoted words', () => {
-  fc.assert(
-    fc.property(fc.array(fc.string()), (words) => {
-      const text = words.map((word) => `'${word.replaceAll("'", `'"'"'`)}'`).join(' ');
-      expect(splitWords(text)).toEqual(words);
-    }),
-  );
-});
+import { parseDurationField, parseSizeField } from './unit-fields.ts';
 
 test.each([
   ['512M', 512 * 1024 ** 2],
