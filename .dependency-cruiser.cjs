@@ -408,7 +408,7 @@ module.exports = {
           '^libs/oci/src/(confined|tar|core/reference)\\.ts$',
           '^libs/wire/src/(tree-codec|rpc/endpoints)\\.ts$',
           '^libs/(kernel|oci|store)/src/testing/index\\.ts$',
-          '^libs/kernel/src/(backoff|budget|closest|deep-equal|errors|hide-secrets|host-port|ip|json|loopback|pasted-yaml|shell-quote|split-words|timers|units)\\.ts$',
+          '^libs/kernel/src/(backoff|budget|closest|decode-text|deep-equal|errors|hide-secrets|host-port|ip|json|loopback|pasted-yaml|shell-quote|split-words|timers|units)\\.ts$',
           '^libs/io/src/',
           '^libs/health/src/host/index\\.ts$',
           '^libs/contract/src/all-pages\\.ts$',

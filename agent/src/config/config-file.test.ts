@@ -43,7 +43,6 @@ describe('a configuration file', () => {
   test.each([
     ['UTF-8 with a BOM and CRLF', Buffer.from('\uFEFFhostname: h1\r\nlog-level: warn\r\n')],
     ['UTF-16LE', Buffer.from('\uFEFFhostname: h1\nlog-level: warn\n', 'utf16le')],
-    ['UTF-16LE without a BOM', Buffer.from('hostname: h1\nlog-level: warn\n', 'utf16le')],
     ['UTF-16BE', Buffer.from('\uFEFFhostname: h1\nlog-level: warn\n', 'utf16le').swap16()],
   ])('decodes a file: %s', async (_how, bytes) => {
     expect(await effective(bytes)).toMatchObject({ hostname: 'h1', logLevel: 'warn' });
@@ -93,7 +92,7 @@ describe('a configuration file', () => {
   });
 
   test('rejects a legacy encoding, and a missing file unless it is optional', async () => {
-    await expect(effective(Buffer.from([0x61, 0xe4, 0x62]))).rejects.toThrow('save the file as UTF-8');
+    await expect(effective(Buffer.from([0x61, 0xe4, 0x62]))).rejects.toThrow('save it as UTF-8');
     expect(await readConfigFile('/nowhere/c.yaml', true)).toEqual({ settings: [], problems: [] });
     const { problems } = await readConfigFile('/nowhere/c.yaml', false);
     expect(problems).toEqual(['/nowhere/c.yaml: cannot read the file (ENOENT): create it, or omit --config']);

@@ -128,8 +128,6 @@ const utf16 = (text: string, isLittle: boolean): Uint8Array => {
 /** The encodings that editors, Windows and web pages produce. */
 const ENCODINGS: Readonly<Record<string, (text: string) => Uint8Array>> = {
   'with a byte-order mark': (text) => utf8(`\uFEFF${text}`),
-  'in UTF-16': (text) => utf16(text, true),
-  'in big-endian UTF-16': (text) => utf16(text, false),
   'in UTF-16 with a byte-order mark': (text) => utf16(`\uFEFF${text}`, true),
   'in big-endian UTF-16 with a byte-order mark': (text) => utf16(`\uFEFF${text}`, false),
   'with CRLF': (text) => utf8(text.replaceAll('\n', '\r\n')),

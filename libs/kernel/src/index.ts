@@ -5,7 +5,7 @@ export { closest, didYouMean } from './closest.ts';
 export { decodeCbor, encodeCbor } from './codec.ts';
 export { escapeControls, escapeLine } from './control-characters.ts';
 export { lacksHardwareVirtualization } from './cpu-info.ts';
-export { decodeText, withLineFeeds } from './decode-text.ts';
+export { decodeText, decodeTextLossy, withLineFeeds } from './decode-text.ts';
 export { defined } from './defined.ts';
 export { isDeepEqual } from './deep-equal.ts';
 export { sha256Hex } from './digest.ts';

@@ -2,11 +2,10 @@ import type { Readable } from 'node:stream';
 
 import type { FileStat, FrontendSolve } from '@skep/buildkit';
 import { ignoreLines } from '@skep/buildkit/patterns';
-import { SwarmError, defined, errorMessage } from '@skep/kernel';
+import { SwarmError, decodeTextLossy, defined, errorMessage } from '@skep/kernel';
 
 import type { BuildRequest, BuildSource, NamedContext } from '../../engine/api/build-api.ts';
 import type { EngineApi } from '../../engine/api/engine-api.ts';
-import { decodeBuildFile } from '../../engine/dockerfile/parse-dockerfile.ts';
 import { showWarnings, toCallResult, type CallResult } from './build-calls.ts';
 import { toGrpcError, type SourceFile } from './build-failure.ts';
 import type { ProgressStep } from './build-progress.ts';
@@ -265,7 +264,7 @@ class ClientFiles {
         chunks.push(chunk);
       }
       if (content !== undefined) {
-        texts.set(stat.path, decodeBuildFile(Buffer.concat(chunks)));
+        texts.set(stat.path, decodeTextLossy(Buffer.concat(chunks)));
       }
     }
     step.transfer('transferring:', bytes, bytes);

@@ -46,9 +46,3 @@ export function parseDockerfile(text: string): Dockerfile {
   }
   return { globalArgs, stages };
 }
-
-/** Decodes a Dockerfile or an ignore file: UTF-8, or UTF-16 with a byte order mark. */
-export function decodeBuildFile(bytes: Uint8Array): string {
-  const encoding = { 0xfffe: 'utf-16le', 0xfeff: 'utf-16be' }[(bytes[0] ?? 0) * 256 + (bytes[1] ?? 0)];
-  return new TextDecoder(encoding).decode(bytes);
-}

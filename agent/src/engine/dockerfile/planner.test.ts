@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
 import { contextPaths, type BuildPlan } from './build-plan.ts';
-import { decodeBuildFile, parseDockerfile } from './parse-dockerfile.ts';
+import { parseDockerfile } from './parse-dockerfile.ts';
 import { planBuild } from './planner.ts';
 
 async function plan(text: string, resolved: string[] = []): Promise<BuildPlan> {
@@ -61,12 +61,6 @@ test('credentials in a URL reach neither the history nor the progress', async ()
 
 test('a variable that doubles on each line is stopped', async () => {
   await expect(plan(`FROM a\n${'ENV APP=$APP$APP\n'.repeat(60)}`)).rejects.toThrow(/MiB/);
-});
-
-test('UTF-16 and a byte order mark are decoded', () => {
-  const text = '\uFEFFLABEL a=é';
-  const files = [Buffer.from(text), Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()];
-  expect(files.map(decodeBuildFile)).toEqual(Array(3).fill('LABEL a=é'));
 });
 
 test('any text gives a plan or an error about the Dockerfile', async () => {

@@ -1,3 +1,5 @@
+import { decodeText } from '@skep/kernel/decode-text';
+
 import { variablesOf } from './variables.ts';
 
 export interface LocalFile {
@@ -26,15 +28,9 @@ function nameOf({ path }: LocalFile): string {
 }
 
 /** Decodes UTF-8, or UTF-16 with a BOM as Windows writes it. Returns `undefined` for binary data. */
-export function textOf({ bytes }: LocalFile): string | undefined {
-  const [first, second] = bytes;
-  const encoding =
-    first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    return undefined;
-  }
+export function textOf({ path, bytes }: LocalFile): string | undefined {
+  const text = decodeText(bytes, path);
+  return text.ok ? text.value : undefined;
 }
 
 /** Returns the merge rank: the base compose file first, overrides last. */

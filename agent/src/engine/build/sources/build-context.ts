@@ -4,13 +4,12 @@ import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
 import { ignoreLines } from '@skep/buildkit/patterns';
-import { SwarmError, unwrap } from '@skep/kernel';
+import { SwarmError, decodeTextLossy, unwrap } from '@skep/kernel';
 import { parseBooleanOption } from '@skep/model';
 import { decompressArchive, hasArchiveHeader } from '@skep/oci';
 import { resolveInRoot, statOf } from '@skep/oci/confined';
 
 import type { BuildSource, ClientDirectory, ListedFile } from '../../api/build-api.ts';
-import { decodeBuildFile } from '../../dockerfile/parse-dockerfile.ts';
 import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
 import { cacheKey } from '../cache/cache-key.ts';
 import { contextChanges, type ContextCopy } from '../cache/context-copies.ts';
@@ -153,7 +152,7 @@ async function readShortText(path: string): Promise<string> {
   if ((await stat(path)).size > DOCKERFILE_BYTES_MAX) {
     throw new SwarmError('too_large', 'the file at the URL is neither an archive nor a Dockerfile');
   }
-  return decodeBuildFile(await readFile(path));
+  return decodeTextLossy(await readFile(path));
 }
 
 async function readFirst(
@@ -171,7 +170,7 @@ async function readFirst(
   if (large !== undefined) {
     throw new SwarmError('too_large', `${large.slice(0, 200)} is larger than 1 MiB`);
   }
-  return bytes && decodeBuildFile(bytes);
+  return bytes && decodeTextLossy(bytes);
 }
 
 function checkedText(text: string, name: string): string {
