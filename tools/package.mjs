@@ -117,7 +117,8 @@ function copy(from, to) {
 async function stageProgram(root, { version, architecture }) {
   const used = [];
   for (const name of PROGRAMS) {
-    used.push(...(await bundle(name, { root, version })));
+    const sources = Object.values(await bundle(name, { root, version }));
+    used.push(...sources.flat().map((path) => join(ROOT, path)));
   }
   for (const path of DATA) {
     copy(join(ROOT, path), join(root, path));

@@ -20,8 +20,8 @@ import { createProgram } from './program.ts';
 import { renderTable } from './terminal/output.ts';
 import { EXAMPLES } from './testing/examples.ts';
 
-describe('the command line', () => {
-  const program = createProgram();
+describe('the command line', async () => {
+  const program = await createProgram();
 
   test('has the expected top-level commands', () => {
     const names = program.commands.map((command) => command.name());
@@ -45,7 +45,7 @@ describe('the command line', () => {
       expect(words.slice(0, names.length)).toEqual(names);
       const command = names.reduce<Command | undefined>(
         (at, name) => at?.commands.find((each) => each.name() === name),
-        createProgram(),
+        program,
       );
       const known = new Set(command?.options.flatMap(({ long, short }) => [long, short]));
       const flags = words

@@ -2,15 +2,7 @@ import { SwarmError, VERSION, isDeepEqual, tryParseJson } from '@skep/kernel';
 
 import { followPages } from './all-pages.ts';
 import { API_PREFIX } from './api-prefix.ts';
-import {
-  ENDPOINTS,
-  type BodyOf,
-  type Endpoints,
-  type Operation,
-  type ParamsOf,
-  type QueryOf,
-  type ResponseOf,
-} from './endpoints.ts';
+import type { BodyOf, Endpoints, Operation, ParamsOf, QueryOf, ResponseOf } from './endpoints.ts';
 import { outlineOf, type Outline } from './outline.ts';
 import { checkMessage } from './parse-message.ts';
 import type { WithBothNames, WithReleasedNames } from './released-types.ts';
@@ -99,12 +91,13 @@ export function createClient(transport: Transport, headers: Readonly<Record<stri
     let response = await transport(toHttpRequest(endpoint, request, headers));
     if (hasUnknownKey(response)) {
       // A manager before 0.3.0 knows only the released names. It has rejected the request, so a retry is safe.
+      const { ENDPOINTS } = await import('./endpoints.ts');
       const body = withReleasedNames(ENDPOINTS[operation].body, request.body);
       if (!isDeepEqual(body, request.body)) {
         response = await transport(toHttpRequest(endpoint, { ...request, body }, headers));
       }
     }
-    return rename(endpoint.renamedInResponse, fromHttpResponse(operation, endpoint, response), 'both');
+    return rename(endpoint.renamedInResponse, await fromHttpResponse(operation, endpoint, response), 'both');
   }
   return {
     async call<O extends Operation>(operation: O, ...[input]: CallArguments<O>): Promise<CallResult<O>> {
@@ -172,7 +165,11 @@ function toQueryString(query: Readonly<Record<string, unknown>>): string {
   return text === '' ? '' : `?${text}`;
 }
 
-function fromHttpResponse(operation: Operation, endpoint: Outline, response: HttpResponse): unknown {
+async function fromHttpResponse(
+  operation: Operation,
+  endpoint: Outline,
+  response: HttpResponse,
+): Promise<unknown> {
   if (response.status < 200 || response.status > 299) {
     throw fromProblem(response.status, tryParseJson(response.body));
   }
@@ -186,6 +183,7 @@ function fromHttpResponse(operation: Operation, endpoint: Outline, response: Htt
     return excerpt === body ? known : body;
   }
   // Only the schema can distinguish a response of a newer manager from an invalid one.
+  const { ENDPOINTS } = await import('./endpoints.ts');
   const { response: schema }: Endpoint = ENDPOINTS[operation];
   checkMessage(schema, excerpt, 'response from the manager');
   return body;

@@ -249,9 +249,7 @@ async function swarm(...args: string[]): Promise<string> {
       );
     }),
   });
-  await createProgram()
-    .exitOverride()
-    .parseAsync(['node', 'swarm', ...args]);
+  await (await createProgram()).exitOverride().parseAsync(['node', 'swarm', ...args]);
   return printed;
 }
 

@@ -9,7 +9,7 @@ import { createProgram } from '../program.ts';
 import { pathOf, visibleCommands, visibleOptions } from './tree.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
-const PROGRAM = createProgram();
+const PROGRAM = await createProgram();
 
 /** `swarm` where a command can start, and the quote before it, if any. This excludes `docker swarm` and prose. */
 const START = /(?:^\s*|[|;&(]\s*|[$:-] +|\b(?:sudo|\w+=\S*|ssh \S+) +|(["']))swarm(?= \S)/g;

@@ -105,8 +105,8 @@ describe.each(Object.entries(LEGACY_NAMES))('the legacy names of %s', (path, nam
     }
   });
 
-  test('are absent from help, completion and examples', () => {
-    const program = createProgram();
+  test('are absent from help, completion and examples', async () => {
+    const program = await createProgram();
     const help =
       allCommands(program)
         .find((command) => pathOf(command) === path)

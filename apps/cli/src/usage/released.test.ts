@@ -99,8 +99,8 @@ function currentPath(path: string): string {
   return verb === undefined ? noun : `${noun} ${currentName(noun, verb)}`;
 }
 
-describe('compatibility with 0.1.0', () => {
-  const commands = new Map(allCommands(createProgram()).map((command) => [pathOf(command), command]));
+describe('compatibility with 0.1.0', async () => {
+  const commands = new Map(allCommands(await createProgram()).map((command) => [pathOf(command), command]));
 
   test.each(Object.entries(RELEASED))('keeps %s and its flags', (path, flags) => {
     const declared = commands.get(currentPath(path))?.options.flatMap(({ long, short }) => [long, short]);
