@@ -62,7 +62,6 @@ export const StreamRequest = z.union([
     service: z.string(),
     options: OneOffOptions,
     actor: Actor,
-    /** Requires the manager gate `auditLog`. */
     principal: Authentication.optional(),
     requestId: z.string(),
   }),

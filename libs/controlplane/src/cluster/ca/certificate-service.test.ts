@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 
+import { SESSION_LEVEL_MIN } from '@skep/model';
+
 import { newNodeKey } from '../../testing/test-cluster.ts';
 import type { Channel } from '../../transport/channel.ts';
 import { MiniCluster } from '../loops/testing/mini-cluster.ts';
@@ -33,3 +35,17 @@ test('a ready node repeats the renewal of an expired certificate, but only with 
   await expect(renew(await newNodeKey(), expired)).rejects.toThrow('a newer one has been issued');
   expect((await renew(newKey, expired)).expiresAtMs).toBeGreaterThan(nowMs);
 });
+
+test.each([{}, { level: String(SESSION_LEVEL_MIN - 1) }])(
+  'a join with the query %j names the upgrade step',
+  async (query) => {
+    const cluster = new MiniCluster();
+    const token = `SWMTKN-1-${'a'.repeat(50)}-${'b'.repeat(25)}`;
+    cluster.run((tx) => tx.patch('cluster', 'cluster', { joinTokens: { worker: token, manager: '' } }));
+    const service = new CertificateService(cluster.ports as unknown as CertificatePorts);
+    await expect(
+      service.join({ token, csrPem: '' }, { query, remoteAddress: '192.0.2.1' } as Channel),
+    ).rejects.toThrow('stop Skep on this node, install the new version and start it');
+    expect(cluster.view.count('node')).toBe(0);
+  },
+);

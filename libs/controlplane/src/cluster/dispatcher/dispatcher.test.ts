@@ -93,7 +93,7 @@ function connect(
     query: {},
     peer: { nodeId: 'n1', role: 'worker', clusterId: 'cluster', certificatePem: '' },
     remoteAddress: '10.0.0.1',
-    isOpen: true,
+    isOpen: true as boolean,
     send: (frame: Uint8Array) => {
       received.push(decodeCbor(frame) as ManagerMessage);
       return true;

@@ -1,4 +1,4 @@
-import { SESSION_LEVEL_LABEL, STACK_LABEL, START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
+import { STACK_LABEL, START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
 import { NodeSet } from '@skep/orchestrator';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
 import { createPayload, removePayload } from '@skep/orchestrator/control/payload';
@@ -52,19 +52,12 @@ function deploy(cluster: MiniCluster, name: string, port: number, image = 'good:
   );
 }
 
-function addCurrentNode(cluster: MiniCluster, id: string): void {
-  cluster.addNode(id);
-  const { description } = cluster.view.get('node', id) ?? {};
-  const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: '99' } };
-  cluster.run((tx) => tx.patch('node', id, { description: description && { ...description, engine } }));
-}
-
 /** Returns a converged cluster whose nodes, projects, stacks, domains and largest service all grow with `size`. */
 function clusterOf(size: number): MiniCluster {
   const cluster = new MiniCluster();
   for (let index = 0; index < size; index += 1) {
     const project = `p${String(index)}`;
-    addCurrentNode(cluster, `n${String(index)}`);
+    cluster.addNode(`n${String(index)}`);
     cluster.run((tx) => tx.create('project', { id: project, name: project, quota: { tasks: 100 } }));
     deploy(cluster, `${project}--app`, 8000 + index);
     const routed = aSpec(`site${String(index)}`, 1, { labels: { 'skep.domain': `${project}.example.com` } });

@@ -2,8 +2,6 @@ import { describe, expect, test } from 'vitest';
 
 import {
   AT_MOST_ONCE_LABEL,
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
   isLostTask,
   type FailoverOverrides,
   type ServiceSpec,
@@ -278,12 +276,7 @@ describe('a node that returns', () => {
   });
 
   /** The node has a session again, but is too busy to report its tasks. */
-  function reviveWithoutReport({ cluster, nodeId }: Run, level: number): void {
-    cluster.run((tx) => {
-      const description = tx.get('node', nodeId)!.description!;
-      const engine = { ...description.engine, labels: { [SESSION_LEVEL_LABEL]: String(level) } };
-      tx.patch('node', nodeId, { description: { ...description, engine } });
-    });
+  function reviveWithoutReport({ cluster, nodeId }: Run): void {
     cluster.reviveNode(nodeId);
     cluster.silent.add(nodeId);
     cluster.pass(5 * MINUTE_MS);
@@ -297,7 +290,7 @@ describe('a node that returns', () => {
     run.cluster.stepMs = stepMs;
     run.lose();
     const replacementId = run.cluster.tasks(run.id)[0]!.id;
-    reviveWithoutReport(run, SESSION_LEVEL);
+    reviveWithoutReport(run);
     expect([run.serving(), run.all().filter(isLostTask)]).toEqual([[replacementId], []]);
   });
 
@@ -370,8 +363,8 @@ describe('a node that returns', () => {
     expect(containers()).toEqual([taskId]);
   });
 
-  test('stops a writer whose network volume has failed over, as in an upgraded cluster', () => {
-    const { lose, revive, serving, containers } = start(NETWORK_VOLUME, {});
+  test('stops a writer whose network volume has failed over', () => {
+    const { lose, revive, serving, containers } = start(NETWORK_VOLUME, { networkVolumes: true });
     lose();
     const replacements = serving();
     expect(replacements).toHaveLength(1);

@@ -1,14 +1,6 @@
 import { expect, test } from 'vitest';
 
-import {
-  SESSION_LEVEL_LABEL,
-  START_AFTER_LABEL,
-  isTerminalState,
-  SESSION_LEVEL,
-  type ServiceSpec,
-  type Task,
-  type Service,
-} from '@skep/model';
+import { START_AFTER_LABEL, isTerminalState, type ServiceSpec, type Task, type Service } from '@skep/model';
 import { imageDigestOf, recordImageDigest } from '@skep/orchestrator';
 import { resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
@@ -50,10 +42,6 @@ function resolveTag(tx: WriteTx, { id, spec }: Service): void {
 function start(first = release('v1', ['a'])) {
   const cluster = setUp();
   const view = () => cluster.store.view();
-  for (const { id, description } of view().list('node')) {
-    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-    cluster.run((tx) => tx.patch('node', id, { description: { ...description!, engine } }));
-  }
   cluster.images
     .set('a', SUCCEEDS)
     .set('b', SUCCEEDS)

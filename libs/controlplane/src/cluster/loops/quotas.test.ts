@@ -1,12 +1,6 @@
 import { expect, test } from 'vitest';
 
-import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  type NodeSpec,
-  type ProjectQuota,
-  type ServiceSpec,
-} from '@skep/model';
+import { type ProjectQuota, type ServiceSpec } from '@skep/model';
 import { quotaStatusOf } from '@skep/orchestrator/control/quota';
 import { createService, restartService, scaleService } from '@skep/orchestrator/control/service';
 
@@ -21,14 +15,6 @@ class Team extends MiniCluster {
     this.addNode('a', { labels: { pool: 'team' } });
     this.addNode('b');
     this.run((tx) => tx.create('project', { id: 'team', name: 'team', quota }));
-  }
-
-  /** The tasks of a project need a node that can isolate them. */
-  override addNode(id: string, changes: Partial<NodeSpec> = {}): void {
-    super.addNode(id, changes);
-    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-    const description = { ...this.view.get('node', id)!.description!, engine };
-    this.run((tx) => tx.patch('node', id, { description }));
   }
 
   setQuota(quota: ProjectQuota): void {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type ServiceSpec, type TaskStatus } from '@skep/model';
+import { type ServiceSpec, type TaskStatus } from '@skep/model';
 import { updateService, withImage } from '@skep/orchestrator/control/service';
 
 import { deploy, setUp } from './testing/cluster-helpers.ts';
@@ -12,10 +12,6 @@ const CHECK = { 'skep.readiness.command': 'ready', 'skep.update.deadline': '5m' 
 /** Starts the service `web` with a readiness check and two replicas of `good:1`. */
 function start(changes: Partial<ServiceSpec> = {}) {
   const cluster = setUp();
-  const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-  for (const { id, description } of cluster.view.list('node')) {
-    cluster.run((tx) => tx.patch('node', id, { description: { ...description!, engine } }));
-  }
   const spec = aSpec('web', 2, { labels: CHECK, ...changes });
   const id = deploy(cluster, spec);
   cluster.pass(MINUTE);

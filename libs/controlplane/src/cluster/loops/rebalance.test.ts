@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { SESSION_LEVEL_LABEL, STACK_LABEL, isTerminalState } from '@skep/model';
+import { STACK_LABEL, isTerminalState } from '@skep/model';
 import type { TaskMove } from '@skep/model/rebalance';
 import { rebalanceStateOf } from '@skep/orchestrator';
 import { applyAutoscale } from '@skep/orchestrator/control/autoscale';
@@ -14,13 +14,7 @@ import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 /** Starts to rebalance six tasks from one node to three. Two of the four moves are in flight, or one with stop-first. */
 function startMoves(order: 'start-first' | 'stop-first') {
   const cluster = new MiniCluster();
-  const join = (nodeId: string): void => {
-    cluster.addNode(nodeId);
-    cluster.run((tx) => {
-      const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: '9' } };
-      tx.patch('node', nodeId, { description: { ...tx.get('node', nodeId)!.description!, engine } });
-    });
-  };
+  const join = (nodeId: string): void => cluster.addNode(nodeId);
   join('n1');
   const id = deploy(cluster, aSpec('web', 6, { labels: { [STACK_LABEL]: 'shop' }, update: { order } }));
   cluster.until(() => cluster.running(id).length === 6);

@@ -1,4 +1,3 @@
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL } from '@skep/model';
 import { AddressAllocator } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 import { countReads } from '@skep/store/testing';
@@ -65,12 +64,6 @@ test('a pass that was not committed repeats only its own work, and releases its 
 
 test('a pass that was not committed releases the reservation of a sidecar that it placed with its target', async () => {
   const { cluster, work, pass, drain } = elect(0);
-  const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-  const upgrade = (id: string): unknown =>
-    cluster.run((tx) =>
-      tx.patch('node', id, { description: { ...tx.get('node', id)!.description!, engine } }),
-    );
-  ['n1', 'n2'].forEach(upgrade);
   const container = { image: 'good:1' };
   const target = deploy(
     cluster,
@@ -82,7 +75,6 @@ test('a pass that was not committed releases the reservation of a sidecar that i
   );
   await drain();
   cluster.addNode('n3');
-  upgrade('n3');
   // Only the target's retry is due, so the pass does not list the sidecar's task.
   work.isRetryDue = false;
   work.postponed = cluster.tasks(target).map(({ id }) => id);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type ServiceSpec, type TaskSpec } from '@skep/model';
+import { type ServiceSpec, type TaskSpec } from '@skep/model';
 import {
   createService,
   removeService,
@@ -25,10 +25,6 @@ function start(target = aSpec('vpn', 2), task: Partial<TaskSpec> = {}, { createM
   const cluster = new MiniCluster(1, { createMax });
   for (const id of ['n1', 'n2', 'n3']) {
     cluster.addNode(id);
-    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-    cluster.run((tx) =>
-      tx.patch('node', id, { description: { ...tx.get('node', id)!.description!, engine } }),
-    );
   }
   const [vpn = '', app = ''] = cluster.run((tx) =>
     [target, { ...sidecar(task), mode: target.mode }].map((spec) => createService(tx, spec, cluster).id),

@@ -93,7 +93,7 @@ function targetsOf(task: Task, service: Service): WireEndpoint['targets'] {
   return Object.keys(targets).length === 0 ? undefined : targets;
 }
 
-/** Returns the fields of an endpoint that need the gate `portReadiness`, or undefined if it has none. */
+/** Returns the fields of an endpoint for port readiness, or undefined if it has none. */
 export function endpointTrafficOf(
   task: Task,
   service: Service | undefined,

@@ -1,16 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
 
-import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  type DeploymentState,
-  type Service,
-  type Stack,
-  type Task,
-} from '@skep/model';
+import { type DeploymentState, type Service, type Stack, type Task } from '@skep/model';
 import { recordImageDigest } from '@skep/orchestrator';
 import { deploymentOfRevision } from '@skep/orchestrator/control/deployments/find';
-import { resolveService, resolveStack, resolveNode } from '@skep/orchestrator/control/resolve';
+import { resolveService, resolveStack } from '@skep/orchestrator/control/resolve';
 import type { WriteTx } from '@skep/store';
 
 import { MiniCluster } from '../../../cluster/loops/testing/mini-cluster.ts';
@@ -35,9 +28,6 @@ export class StackCluster extends MiniCluster {
     super();
     this.run((tx) => tx.patch('cluster', 'cluster', { startFirst: true }));
     this.addNode('n1');
-    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-    const { description } = resolveNode(this.view, 'n1');
-    this.run((tx) => tx.patch('node', 'n1', { description: description && { ...description, engine } }));
     for (const tag of ['1', '2', '3']) {
       this.images.set(`once:${tag}`, { endsAs: 'complete', runsMs: 100 });
       this.images.set(`crash:${tag}`, { endsAs: 'failed', runsMs: 100 });
