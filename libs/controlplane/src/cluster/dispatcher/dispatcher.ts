@@ -5,7 +5,6 @@ import { nodeTitle } from '@skep/orchestrator';
 import type { AppliedEntry } from '@skep/store';
 import {
   CLOSE_RESTART,
-  SESSION_PROTOCOL_VERSION,
   encodeFrame,
   type AgentMessage,
   type ManagerAddress,
@@ -285,10 +284,6 @@ export class Dispatcher {
     if (!this.#isLeading) {
       channel.send(encodeFrame(this.#notLeader()));
       channel.close(1000, 'not the leader');
-      return undefined;
-    }
-    if (hello.v !== SESSION_PROTOCOL_VERSION) {
-      channel.close(1008, `session protocol ${String(hello.v)} is not supported; upgrade swarmd`);
       return undefined;
     }
     try {

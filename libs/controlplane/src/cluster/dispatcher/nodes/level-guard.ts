@@ -1,5 +1,5 @@
 import { SESSION_LEVEL_MIN, sessionLevelOf } from '@skep/model';
-import { UNSUPPORTED_AGENT, unsupportedAgentFrame } from '@skep/wire';
+import { SESSION_PROTOCOL_VERSION, UNSUPPORTED_AGENT, unsupportedAgentFrame } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { ReadsState } from '../../../consensus/state/state-access.ts';
@@ -20,7 +20,11 @@ export class LevelGuard {
   }
 
   /** Returns true after it has closed the channel. A removed node passes, so that it learns of its removal. */
-  rejects(channel: Channel, nodeId: string, { description }: Hello): boolean {
+  rejects(channel: Channel, nodeId: string, { v, description }: Hello): boolean {
+    if (v !== SESSION_PROTOCOL_VERSION) {
+      channel.close(CLOSE_POLICY, `session protocol ${String(v)} is not supported; upgrade swarmd`);
+      return true;
+    }
     if (
       sessionLevelOf(description) >= SESSION_LEVEL_MIN ||
       this.#ports.view((tx) => tx.get('node', nodeId)) === undefined
