@@ -33,8 +33,7 @@ const textMatching: readonly Syntax[] = [
   `BinaryExpression[operator=/^[!=]==$/]${messageAt('left')}${constantAt('right')}`,
 ].map((selector) => ({
   selector,
-  message:
-    'Match an error code, not message text. Text from released versions belongs in a legacy-*.ts module.',
+  message: 'Match an error code, not message text. Text from released versions belongs in a migration.',
 }));
 
 /** Only lists that are sorted by time may be cut to their newest items. */

@@ -12,15 +12,12 @@ import {
   carryOverNativeFields,
 } from '@skep/docker-api';
 import { STACK_LABEL, type Service, type ServiceSpec, type Task } from '@skep/model';
-import { demandOf } from '@skep/orchestrator';
+import { forPreviousAgent, type AssignmentChange } from '@skep/wire';
 
 import { fieldSamples, valuesAt, type FieldSample } from './field-samples.ts';
-import ADDED_TASK_FIELDS from './released-task-fields.json' with { type: 'json' };
+import RELEASED_TASK_FIELDS from './released-task-fields.json' with { type: 'json' };
 
 const SAMPLES = fieldSamples();
-const EMPTY_STATE = { get: () => undefined, ingressNetwork: () => undefined } as unknown as Parameters<
-  typeof demandOf
->[0];
 
 /** Whether `spec` has the sample's value. A map may have gained entries, such as the labels of a stack. */
 function contains(spec: unknown, { field, value }: FieldSample): boolean {
@@ -101,36 +98,13 @@ describe('a Compose export', () => {
   });
 });
 
-describe.each([
-  {
-    version: '0.1.0',
-    sessionLevel: 0,
-    known: ADDED_TASK_FIELDS['0.1.0'],
-    // Its agent runs the task without these. The address of a service is not the agent's concern.
-    removed: /^task\.(container\.(domainname|hostAccess|tuning|hooks)|networks\.ipv4Address)/,
-  },
-  {
-    version: '0.2.0',
-    sessionLevel: 8,
-    known: Object.values(ADDED_TASK_FIELDS).flat(),
-    // The steps of a release are separate tasks, which run on a newer agent.
-    removed: /hooks\.preStart\.(?!perReplica)/,
-  },
-])('an agent of $version', ({ sessionLevel, known, removed }) => {
-  const assigned = SAMPLES.filter(({ field }) => field.startsWith('task.')).flatMap((sample) => {
+// The schemas of an agent are strict, so `forPreviousAgent` must remove each field that is added to a task's spec.
+test('an agent of the previous release receives exactly the task fields that it knows', () => {
+  const sent = SAMPLES.filter((sample) => {
     const service = { id: 's', spec: sample.spec } as Service;
-    const task = { spec: sample.spec.task } as Task;
-    const isScheduled = demandOf(EMPTY_STATE, service, task).sessionLevel <= sessionLevel;
-    const { spec } = toWireTask(task, { service, sessionLevel });
-    return isScheduled ? [{ ...sample, isSent: contains({ task: spec }, sample) }] : [];
+    const value = toWireTask({ spec: sample.spec.task, status: {} } as Task, service);
+    const change = forPreviousAgent({ op: 'put', kind: 'task', id: 't', value } as AssignmentChange);
+    return contains({ task: (change as { value: typeof value }).value.spec }, sample);
   });
-
-  test('receives no task with a field that it cannot parse', () => {
-    const sent = fieldsOf(assigned.filter(({ isSent }) => isSent));
-    expect(sent.toSorted()).toEqual(known.map((field) => `task.${field}`).toSorted());
-  });
-
-  test('runs no task that silently lacks a field', () => {
-    expect(fieldsOf(assigned.filter(({ isSent, field }) => !isSent && !removed.test(field)))).toEqual([]);
-  });
+  expect(fieldsOf(sent).toSorted()).toEqual(RELEASED_TASK_FIELDS);
 });

@@ -1,5 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
+  chmodSync,
+  chownSync,
   existsSync,
   mkdirSync,
   readFileSync,
@@ -236,7 +238,7 @@ test.each([
   },
 );
 
-test('only the import of a volume takes the owner and mode of the root of an archive', async () => {
+test('a copy does not take the owner and mode of the root of an archive', async () => {
   const { containers, volumes } = fixture.engine;
   const tar = (uid: number, mode: number): Readable =>
     Readable.from([
@@ -245,7 +247,10 @@ test('only the import of a volume takes the owner and mode of the root of an arc
         { path: './file', type: 'file', content: 'x' },
       ]),
     ]);
-  await volumes.unpack('owned', tar(70, 0o700));
+  const { mountpoint } = await volumes.create({ name: 'owned' });
+  writeFileSync(`${mountpoint}/file`, 'x');
+  chownSync(mountpoint, 70, 0);
+  chmodSync(mountpoint, 0o700);
   const mounts = [
     { type: 'volume', source: 'owned', target: '/data' },
     { type: 'volume', target: '/tmp' },

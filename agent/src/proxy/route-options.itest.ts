@@ -212,9 +212,9 @@ test("the error page replaces the proxy's errors, but not those of the task", as
 
 test('responds to the preflight of a listed origin, and sends nothing to the task without a password', async () => {
   const app = service('app', { '.basic-auth': 'users', '.cors-origins': 'https://ui.test' });
-  await site.apply([
-    { ...app, routes: app.routes.map((route) => ({ ...route, userDigests: [hash('sha256', 'a:b')] })) },
-  ]);
+  await site.apply([{ ...app, routes: app.routes.map((route) => ({ ...route, usersId: 'u' })) }], {
+    users: new Map([['u', { digests: [hash('sha256', 'a:b')] }]]),
+  });
   const headers = {
     origin: 'https://ui.test',
     'access-control-request-method': 'PUT',

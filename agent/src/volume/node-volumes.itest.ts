@@ -189,7 +189,7 @@ test('a snapshot runs its hooks and can be staged, as can a tar archive', async 
     .filter(({ type }) => type !== 'volume' && type !== 'summary');
   const inputs = {
     tree: Readable.from([Buffer.concat(records.map(encodeTreeRecord))]),
-    tar: await source.fixture.engine.volumes.pack('saved'),
+    tar: await source.fixture.engine.volumes.readFile('saved', { path: '/', asTar: true }),
   };
   for (const format of ['tar', 'tree'] as const) {
     await target.volumes.stage({ kind: 'stageVolume', ...idOf(format), format }, inputs[format]);
@@ -206,9 +206,12 @@ test('an image that is saved by digest is loaded with its digest and tag, unless
   const pinned = `busybox:latest@${manifestDigest}`;
   await loadImage(to, await saveImage(from, pinned));
   expect(await to.inspect(pinned)).toMatchObject({ id, tags: ['busybox:latest'] });
-  const newer = await to.importRootfs(await source.fixture.engine.volumes.pack('private'), {
-    reference: 'busybox:latest',
-  });
+  const newer = await to.importRootfs(
+    await source.fixture.engine.volumes.readFile('private', { path: '/', asTar: true }),
+    {
+      reference: 'busybox:latest',
+    },
+  );
   await loadImage(to, await saveImage(from, pinned));
   expect([(await to.inspect('busybox')).id, (await to.inspect(pinned)).id]).toEqual([newer, id]);
 });

@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 
 import { errorMessage } from '@skep/kernel';
 import { ArchivePool } from '@skep/oci';
@@ -104,13 +103,6 @@ test('a mount from before a crash of the host is closed when the plugin returns'
   expect(plugin.mounts.size).toBe(1);
   await startPlugin();
   await eventually(() => expect(plugin.mounts.size).toBe(0));
-});
-
-test('a failed restore does not remove a volume that only the plugin knew', async () => {
-  plugin.volumes.set('data', SPEC.options);
-  plugin.overrides.set('Mount', { Err: 'the remote is offline' });
-  await expect(volumes.unpack('data', Readable.from([]))).rejects.toThrow('the remote is offline');
-  expect(plugin.volumes.has('data')).toBe(true);
 });
 
 test('a Mount without a response gets an Unmount', async () => {

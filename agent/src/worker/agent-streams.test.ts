@@ -69,7 +69,7 @@ test('stops reading a volume if the stream was closed before it opened', async (
     })(),
   );
   const streams = new AgentStreams({
-    engine: { volumes: { pack: () => Promise.resolve(source) } } as unknown as EngineApi,
+    engine: { volumes: { readFile: () => Promise.resolve(source) } } as unknown as EngineApi,
     log: pino({ level: 'silent' }),
     containerOf: () => undefined,
     send: () => undefined,
@@ -77,7 +77,7 @@ test('stops reading a volume if the stream was closed before it opened', async (
     timers: processTimers,
     store: NO_STORE,
   });
-  streams.open(1, { kind: 'saveVolume', name: 'data' });
+  streams.open(1, { kind: 'readFile', path: '/f', volume: 'data' });
   streams.close(1);
   await expect.poll(() => source.destroyed).toBe(true);
   expect(read).toBeLessThan(1000);
@@ -88,14 +88,8 @@ function aHostWithVolumes(volumes: Map<string, Buffer>) {
   const sent: AgentMessage[] = [];
   const problems: string[] = [];
   const api = {
-    list: () =>
-      Promise.resolve([
-        ...[...volumes.keys()].map((name) => ({ name, isAnonymous: false, options: {} })),
-        { name: 'f00', isAnonymous: true, options: {} },
-        { name: 'share', isAnonymous: false, options: { type: 'nfs', device: ':/share' } },
-      ]),
-    pack: (name: string) => Promise.resolve(Readable.from([volumes.get(name)])),
-    unpack: async (name: string, tar: Readable) => {
+    readFile: (name: string) => Promise.resolve(Readable.from([volumes.get(name)])),
+    writeFile: async (name: string, _path: string, tar: Readable) => {
       const chunks: Buffer[] = [];
       try {
         for await (const chunk of tar) {
@@ -122,28 +116,24 @@ function aHostWithVolumes(volumes: Map<string, Buffer>) {
   return { streams, parts, received, problems };
 }
 
-test('lists, saves and loads named local volumes', async () => {
+test('reads and writes the file of a volume', async () => {
   const volumes = new Map([['data', Buffer.from('a tar')]]);
-  const listing = aHostWithVolumes(volumes);
-  listing.streams.open(1, { kind: 'listVolumes' });
-  await expect.poll(() => listing.parts().at(-1)?.end).toBe(true);
-  expect(JSON.parse(listing.received().toString())).toEqual(['data']);
   const saving = aHostWithVolumes(volumes);
-  saving.streams.open(1, { kind: 'saveVolume', name: 'data' });
+  saving.streams.open(1, { kind: 'readFile', path: '/f', volume: 'data' });
   await expect.poll(() => saving.parts().at(-1)?.end).toBe(true);
   expect(saving.received().toString()).toBe('a tar');
   const loading = aHostWithVolumes(volumes);
-  loading.streams.open(1, { kind: 'loadVolume', name: 'again' });
+  loading.streams.open(1, { kind: 'writeFile', path: '/f', volume: 'again' });
   loading.streams.receive({ t: 'stream', streamId: 1, channel: 'stdin', data: Buffer.from('b') });
   loading.streams.receive({ t: 'stream', streamId: 1, end: true });
   await expect.poll(() => loading.parts().at(-1)?.end).toBe(true);
   expect(volumes.get('again')?.toString()).toBe('b');
 });
 
-test('does not store a partial volume after a lost session', async () => {
+test('does not store a partial file after a lost session', async () => {
   const volumes = new Map<string, Buffer>();
   const { streams, problems } = aHostWithVolumes(volumes);
-  streams.open(1, { kind: 'loadVolume', name: 'half' });
+  streams.open(1, { kind: 'writeFile', path: '/f', volume: 'half' });
   streams.receive({ t: 'stream', streamId: 1, channel: 'stdin', data: Buffer.from('b') });
   streams.closeAll();
   await expect.poll(() => problems).toEqual(['the manager closed the stream']);

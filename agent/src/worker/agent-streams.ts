@@ -16,8 +16,6 @@ import {
 import type { NodeBuilds } from '../builds/node-builds.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { LogLocation, LogScan, ScanQuery } from '../engine/api/log-scan.ts';
-import type { VolumeDetails } from '../engine/api/volume-api.ts';
-import { isStoredElsewhere } from '../engine/volume/local/mount-options.ts';
 import type { ObtainImage } from '../images/node-images.ts';
 import { loadImage, saveImage } from '../volume/image-archives.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
@@ -194,15 +192,6 @@ export class AgentStreams {
       case 'host':
         await pumpJson(stream, await this.#host.handle(open.question));
         return;
-      case 'listVolumes':
-        await pumpJson(stream, localVolumeNames(await engine.volumes.list()));
-        return;
-      case 'saveVolume':
-        await pumpOut(stream, await engine.volumes.pack(open.name));
-        return;
-      case 'loadVolume':
-        await engine.volumes.unpack(open.name, inputOf(stream));
-        return;
       case 'readFile':
         await pumpOut(stream, await engine.volumes.readFile(open.volume, open));
         return;
@@ -288,12 +277,4 @@ async function pumpJson(stream: OpenStream, value: unknown): Promise<void> {
 async function pumpOut(stream: OpenStream, source: Readable): Promise<void> {
   stream.abort.signal.addEventListener('abort', () => source.destroy());
   await pump(stream, source, 'stdout');
-}
-
-/** Returns the named volumes whose data is on this host. Remote mounts are not backed up here. */
-function localVolumeNames(volumes: readonly VolumeDetails[]): string[] {
-  return volumes
-    .filter((volume) => !volume.isAnonymous && !isStoredElsewhere(volume))
-    .map(({ name }) => name)
-    .sort();
 }

@@ -84,7 +84,7 @@ function profileFromDocker(profile: string | undefined): string | undefined {
     : new TextDecoder().decode(decodeBase64(profile, 'Privileges.Seccomp.Profile'));
 }
 
-/** Versions before 0.3.0 stored the base64 text, which is returned unchanged. */
+/** A stored profile that is already base64 is returned unchanged. */
 function profileToDocker(profile: string | undefined): string | undefined {
   return profile === undefined || /^(?:[A-Za-z0-9+/=]{4})*$/.test(profile)
     ? profile

@@ -231,7 +231,7 @@ function decodeAction(wire: Wire, shared: readonly unknown[]): StoreAction {
     throw needsUpgrade(`has the unknown action ${k}.${op}`);
   }
   if (op === 'put' || op === 'replace') {
-    return { op, k, o: decodePut(wire, shared) };
+    return { op, k, o: decodePut(wire, shared) } as PutAction | ReplaceAction;
   }
   if (op === 'merge') {
     return { op, k, o: decodePut(wire, shared), f: Array.isArray(wire['f']) ? (wire['f'] as string[]) : [] };

@@ -50,13 +50,7 @@ export const WireRoutes = z.strictObject({
       testHost: z.string().optional(),
     })
     .optional(),
-  routes: z.array(
-    z.strictObject({
-      ...ServedRoute.shape,
-      /** A copy of the digests instead of `usersId`. No supported leader sends it. */
-      userDigests: z.array(z.string()).optional(),
-    }),
-  ),
+  routes: z.array(ServedRoute),
 });
 export type WireRoutes = z.infer<typeof WireRoutes>;
 

@@ -94,10 +94,6 @@ export const StreamOpen = z.discriminatedUnion('kind', [
   /** Attaches to a one-off task, with the parts of `exec`. */
   z.strictObject({ kind: z.literal('run'), taskId: z.string() }),
   StatsOpen,
-  /** No supported leader opens this stream or the next two. */
-  z.strictObject({ kind: z.literal('listVolumes') }),
-  z.strictObject({ kind: z.literal('saveVolume'), name: z.string() }),
-  z.strictObject({ kind: z.literal('loadVolume'), name: z.string() }),
   ...HostStreamOpen.options,
 ]);
 export type StreamOpen = z.infer<typeof StreamOpen>;

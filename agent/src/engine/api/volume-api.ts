@@ -58,16 +58,6 @@ export interface VolumeApi {
   acquire(name: string, containerId: string): Promise<string>;
   sizeBytes(name: string): Promise<number>;
   /**
-   * Streams a volume as a tar archive. The stream fails if a file is unreadable, and destroying it cancels the work.
-   */
-  pack(name: string): Promise<Readable>;
-  /**
-   * Creates a volume from a tar archive. Containers cannot use it until it is complete, and a truncated archive leaves
-   * none.
-   * @throws SwarmError `already_exists` if a non-empty volume of this name exists.
-   */
-  unpack(name: string, tar: Readable): Promise<void>;
-  /**
    * Lists a directory in a volume. Here and below, `path` is relative to the volume's root, and symbolic links cannot
    * escape it. @throws SwarmError `not_found`, or `invalid_argument` if it is not a directory.
    */

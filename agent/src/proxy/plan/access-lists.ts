@@ -18,13 +18,8 @@ export class AccessLists {
   }
 
   /** Adds the lists of a route and returns their IDs. Without its users, a route rejects every request. */
-  add({
-    allow,
-    basicAuth,
-    usersId = '',
-    userDigests = [],
-  }: AssignedRoute): Record<'networks' | 'users', string | undefined> {
-    const digests = this.#assigned.get(usersId)?.digests ?? userDigests;
+  add({ allow, basicAuth, usersId = '' }: AssignedRoute): Record<'networks' | 'users', string | undefined> {
+    const digests = this.#assigned.get(usersId)?.digests ?? [];
     return {
       networks: allow.length === 0 ? undefined : this.addNetworks(allow),
       users: basicAuth === undefined ? undefined : addList(this.#users, digests),

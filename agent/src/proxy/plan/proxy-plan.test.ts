@@ -37,9 +37,7 @@ test('no text of a route reaches the configuration, or breaks a line of the map'
         forwardAuthPath: other,
         forwardAuthHeaders: [other],
       };
-      const owners = [
-        { ...web, routes: [{ ...route, allow: [other], basicAuth: other, userDigests: [other] }] },
-      ];
+      const owners = [{ ...web, routes: [{ ...route, allow: [other], basicAuth: other }] }];
       const settings = { httpPort: 80, httpsPort: 443, trustedProxies: [other], acmeThumbprint: other };
       const { plan, lists } = planProxy(assignment({ owners, settings }), listeners, reference);
       expect(plan.frontends).toBe(reference.frontends);
@@ -98,7 +96,7 @@ test('verifies managers, and sends nothing to another host without TLS', () => {
   ]);
 });
 
-test.each(['shared', 'inline'])('equal lists are in the map once, with %s users', (form) => {
+test('equal lists are in the map once', () => {
   const planWith = (digests: string[], allow: string) => {
     const owners = Array.from({ length: 50 }, (_, index) => {
       const each = owner(`s${String(index)}`, {
@@ -106,8 +104,7 @@ test.each(['shared', 'inline'])('equal lists are in the map once, with %s users'
         '.basic-auth': 'u',
         '.allow': allow,
       });
-      const users = form === 'shared' ? { usersId: 'u' } : { userDigests: [...digests] };
-      return { ...each, routes: [{ ...each.routes[0]!, ...users }] };
+      return { ...each, routes: [{ ...each.routes[0]!, usersId: 'u' }] };
     });
     return planProxy(assignment({ owners, users: new Map([['u', { digests }]]) }), listeners);
   };

@@ -205,25 +205,21 @@ describe('tasks', () => {
   });
 });
 
-test('the leader requests usage reports only from agents that support them', async () => {
+test('the leader requests usage reports from its agents', async () => {
   cluster = new TestCluster();
   const manager = await cluster.bootstrap();
   const addr = cluster.addr(manager.nodeId);
   const { worker } = tokens(manager);
-  const older = await agent(worker, addr, 1);
-  const newer = await agent(worker, addr, SESSION_LEVEL);
-  await until('the leader asks', () => newer.received.some(({ t }) => t === 'measure'));
-  await until('the older one is there', () => older.isConnected);
-  newer.send({
+  const reporter = await agent(worker, addr, SESSION_LEVEL);
+  await until('the leader asks', () => reporter.received.some(({ t }) => t === 'measure'));
+  reporter.send({
     t: 'usage',
     host: packMetrics(HOST_METRICS, [{ cpus: 4 }]),
     taskIds: ['a'],
     tasks: packMetrics(TASK_METRICS, [{ pids: 3 }]),
   });
-  await until('the report is there', () => manager.usage().node(newer.node.nodeId) !== undefined);
-  expect(manager.usage().task(newer.node.nodeId, 'a')?.figures).toEqual({ pids: 3 });
-  expect(manager.usage().task(older.node.nodeId, 'a')).toBeUndefined();
-  expect(older.received.map(({ t }) => t)).not.toContain('measure');
+  await until('the report is there', () => manager.usage().node(reporter.node.nodeId) !== undefined);
+  expect(manager.usage().task(reporter.node.nodeId, 'a')?.figures).toEqual({ pids: 3 });
 });
 
 describe('three managers', () => {

@@ -123,11 +123,7 @@ export class ManagerComponents {
     this.raft = createRaftHandle({ logger: log.child({ component: 'raft' }) });
     this.replica = this.#newReplica();
     const ports = this.#componentPorts();
-    this.dispatcher = new Dispatcher({
-      ...ports,
-      nodeId: this.nodeId,
-      log: log.child({ component: 'dispatcher' }),
-    });
+    this.dispatcher = this.#newDispatcher(ports);
     this.membership = this.#newMembership();
     const caPorts = { ...ports, log: log.child({ component: 'ca' }) };
     this.certificates = new CertificateService({ ...caPorts, clientCertificate: () => this.identity.tls });
@@ -232,6 +228,15 @@ export class ManagerComponents {
         }
       },
       onFatal: this.#options.onFatal,
+    });
+  }
+
+  #newDispatcher(ports: ComponentPorts): Dispatcher {
+    return new Dispatcher({
+      ...ports,
+      nodeId: this.nodeId,
+      log: this.#log.child({ component: 'dispatcher' }),
+      isMigrated: () => this.replica.store.isMigrated,
     });
   }
 

@@ -1,12 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { readdir, rm } from 'node:fs/promises';
-import { join, posix } from 'node:path';
+import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 
 import { SwarmError, newHexId } from '@skep/kernel';
 import type { ArchivePool, DirectoryListing } from '@skep/oci';
-
-import type { VolumeDetails, VolumeSpec } from '../../api/volume-api.ts';
 
 /** The file operations of `VolumeApi`. Each holds the volume, so its storage stays mounted. */
 export abstract class VolumeFiles {
@@ -16,17 +13,8 @@ export abstract class VolumeFiles {
     this.pool = pool;
   }
 
-  abstract has(name: string): boolean;
-  abstract create(spec: VolumeSpec): Promise<VolumeDetails>;
-  abstract remove(name: string): Promise<void>;
-  abstract acquire(name: string, holder: string, prepare?: (root: string) => Promise<void>): Promise<string>;
+  abstract acquire(name: string, holder: string): Promise<string>;
   abstract release(name: string, holder: string): Promise<boolean>;
-
-  pack(name: string): Promise<Readable> {
-    return this.#streamWhileHeld(name, (root) =>
-      this.pool.pack({ kind: 'pack', root, path: '/', name: '.', asLayer: false }),
-    );
-  }
 
   files(name: string, path: string, entriesMax: number): Promise<DirectoryListing> {
     return this.#whileHeld(name, (root) => this.pool.list({ kind: 'list', root, path, entriesMax }));
@@ -60,39 +48,6 @@ export abstract class VolumeFiles {
     const job = { kind: 'unpack', root, directory: '/', asLayer: false, restoresRoot: true } as const;
     const noLimit = { bytesMax: Number.MAX_SAFE_INTEGER, entriesMax: Number.MAX_SAFE_INTEGER };
     await this.pool.unpack({ ...job, ...noLimit }, { input: tar });
-  }
-
-  async unpack(name: string, tar: Readable): Promise<void> {
-    // `create` can find the volume in a plugin. Removing that one would delete its data.
-    const isNew = !this.has(name) && (await this.create({ name })).driver === 'local';
-    const holder = newHexId(randomBytes);
-    try {
-      await this.acquire(name, holder, (root) => this.#fill(name, root, tar));
-    } catch (error) {
-      if (isNew) {
-        await this.remove(name).catch(() => undefined);
-      }
-      throw error;
-    } finally {
-      await this.release(name, holder);
-    }
-  }
-
-  async #fill(name: string, root: string, tar: Readable): Promise<void> {
-    if ((await readdir(root)).length > 0) {
-      throw new SwarmError(
-        'already_exists',
-        `volume ${name} is not empty: use another name, or remove it first`,
-      );
-    }
-    try {
-      await this.unpackInto(root, tar);
-    } catch (error) {
-      for (const entry of await readdir(root)) {
-        await rm(join(root, entry), { recursive: true, force: true });
-      }
-      throw error;
-    }
   }
 
   /** Holds a volume while `work` accesses its files. */

@@ -1,5 +1,5 @@
 import { processTimers } from '@skep/io/timers';
-import { SwarmError, errorMessage, isSwarmError, Listeners, type Clock, type Timers } from '@skep/kernel';
+import { SwarmError, errorMessage, isSwarmError, Listeners, type Timers } from '@skep/kernel';
 import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { AppliedEntry } from '@skep/store';
@@ -7,19 +7,17 @@ import {
   CLOSE_RESTART,
   encodeFrame,
   type AgentMessage,
-  type ManagerAddress,
   type ManagerMessage,
   type StreamOpen,
 } from '@skep/wire';
-import type { Logger } from 'pino';
 
-import type { ChangesStateInBatches } from '../../consensus/state/state-access.ts';
 import type { Channel } from '../../transport/channel.ts';
 import { effectiveRole } from '../ca/effective-role.ts';
 import { ImageIndex } from '../images/image-index.ts';
 import type { LeaseCall } from '../leases/lease-controller.ts';
 import { readAgentFrame } from './agent-frame.ts';
 import { AssignmentPublisher } from './assignment-publisher.ts';
+import type { DispatcherPorts } from './dispatcher-ports.ts';
 import { CloneGuard } from './nodes/clone-guard.ts';
 import { storeDataPath } from './nodes/data-path.ts';
 import { LevelGuard } from './nodes/level-guard.ts';
@@ -40,18 +38,6 @@ import type { AgentStream } from './session/session-streams.ts';
 import { TimeSlicedQueue } from './time-sliced-queue.ts';
 
 type NodeReport = Extract<AgentMessage, { t: 'images' | 'volumes' | 'retainedLogs' | 'wake' | 'trials' }>;
-
-export interface DispatcherPorts extends ChangesStateInBatches {
-  /** The node ID of this manager. */
-  readonly nodeId: string;
-  readonly clock: Clock;
-  /** Defaults to the process timers. */
-  readonly timers?: Timers;
-  readonly log: Logger;
-  readonly newId: () => string;
-  managers(): readonly ManagerAddress[];
-  leaderAddr(): string | undefined;
-}
 
 /**
  * Manages agent sessions on the leader: tracks liveness, sends assignments, and stores status reports. On a follower,
@@ -333,7 +319,7 @@ export class Dispatcher {
     this.#sessions.set(peer.nodeId, session);
     this.images.expect(peer.nodeId, this.#ports.clock.monotonicMs());
     this.#ports.view((tx) => {
-      sendWelcome(tx, session, this.#ports.managers());
+      sendWelcome(tx, session, this.#ports);
       this.#assignments.sendComplete(session);
       session.setUsageInterval(this.#usage.intervalMs());
       const node = tx.get('node', peer.nodeId);

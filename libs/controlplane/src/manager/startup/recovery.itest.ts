@@ -2,7 +2,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@skep/kernel/testing';
-import { supports } from '@skep/model';
 import { certificateConfigOf, patchCertificateConfig } from '@skep/orchestrator';
 import { caRotationProgress, recordCaRotationResult, rotateCa } from '@skep/orchestrator/control/ca-rotation';
 import { updateCluster, requireCluster } from '@skep/orchestrator/control/cluster';
@@ -69,10 +68,6 @@ async function threeManagers(): Promise<{ first: ControlPlane; others: ControlPl
 /** Starts a CA rotation in which one node has confirmed the first phase. */
 async function startRotation(leader: ControlPlane): Promise<void> {
   const root = { ...(await createRootCa(Date.now(), 'next')), fingerprint: 'next' };
-  // A manager can become a voter before the leader has stored its level.
-  await until('the levels of all managers', () =>
-    leader.view((tx) => tx.list('node').every((node) => supports(node, 'caRotation'))),
-  );
   await leader.update(context(), (tx) => {
     rotateCa(
       tx,
