@@ -68,16 +68,7 @@ export { heldPreviewOrders } from './certificates/preview-orders.ts';
 export { afterRenewalPoll, type RenewalInfo } from './certificates/renewal-info.ts';
 export { certificateStatusOf, usedCertificates } from './certificates/status.ts';
 export { forecastTasks } from './forecast/forecast.ts';
-export {
-  canDeferFailover,
-  assertManagersSupport,
-  canRedeploy,
-  canRecordDeployments,
-  canStoreNatAddresses,
-  canRepairTimes,
-  canStoreRolloutState,
-  canReadBackupClocks,
-} from './nodes/manager-level.ts';
+
 export { nodeTitle } from './nodes/node-name.ts';
 export {
   outcomeOf,
@@ -128,7 +119,7 @@ export { isOnCrowdedNode } from './tasks/node-limit.ts';
 export { isTaskCurrent } from './tasks/spec-change.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
 export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';
-export { adoptTasks, restoreBindings } from './volumes/adopt.ts';
+export { restoreBindings } from './volumes/restore-bindings.ts';
 export { recordFoundData, syncFoundData } from './volumes/found-data.ts';
 export { evictionOf, heldNodeOf } from './volumes/holds.ts';
 export {
@@ -137,7 +128,6 @@ export {
   dropSearchResults,
   recordDirectory,
   isRecovered,
-  rewriteVolumeRecords,
   unsearchedDirectories,
   type Inventory,
 } from './volumes/inventory.ts';

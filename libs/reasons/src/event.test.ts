@@ -79,12 +79,6 @@ test.each([
   expect(textOf({ action, attributes: { by: 'user:ann', rollback: 'true', toRevision: '2' } })).toBe(text);
 });
 
-test('recognizes a rollback that 0.2.0 recorded', () => {
-  expect(textOf({ action: 'rollout.completed', message: 'web: rollback completed' })).toBe(
-    'Rollback of web completed.',
-  );
-});
-
 test('does not count rejected tasks as exits', () => {
   const attributes = { service: 'web', slot: '1', count: '3', within: '10s', rejected: 'true' };
   expect(textOf({ action: 'task.looping', attributes })).toBe(

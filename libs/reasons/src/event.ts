@@ -1,5 +1,4 @@
 import { explainReason, type Reader } from './explain.ts';
-import { isLegacyRollback } from './legacy-status.ts';
 import { principalName } from './principal-name.ts';
 import { conditionReason } from './problems.ts';
 import { fill, type Params } from './texts.ts';
@@ -19,8 +18,8 @@ const REASON_PARAM = 'reason.';
 const TASK_FAILURE_ACTIONS: ReadonlySet<string> = new Set(['task.failed', 'task.rejected']);
 
 /**
- * Describes an event in the reader's language. Returns undefined if a required attribute is missing, as in events from
- * older managers. The caller then shows the stored English message.
+ * Describes an event in the reader's language. Returns undefined if a required attribute is missing. The
+ * caller then shows the stored English message.
  */
 export function describeEvent(event: EventFacts, reader: Reader): string | undefined {
   const { action, target, attributes = {} } = event;
@@ -40,7 +39,7 @@ export function describeEvent(event: EventFacts, reader: Reader): string | undef
   }
   const texts: Readonly<Record<string, string>> = reader.texts.events;
   const key = variantOf(action, event);
-  const isRollback = attributes['rollback'] === 'true' || isLegacyRollback(event.message);
+  const isRollback = attributes['rollback'] === 'true';
   const text = (isRollback ? texts[`${key}.rollback`] : undefined) ?? texts[key];
   const by = attributes['by'] === undefined ? undefined : principalName(attributes['by']);
   return text === undefined

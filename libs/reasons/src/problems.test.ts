@@ -163,7 +163,7 @@ describe('a service', () => {
       ['rollback_paused', 'Rollback paused by ada.', 'Resume the rollback.'],
     ] as const) {
       const message = `${state === 'paused' ? 'update' : 'rollback'} paused by user:ada`;
-      const updateStatus = { state, startedAtMs: NOW, message };
+      const updateStatus = { state, startedAtMs: NOW, message, pausedBy: 'user:ada' };
       expect(explainService(service({ updateStatus }), [task({})])).toMatchObject({
         headline,
         next,

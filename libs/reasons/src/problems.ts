@@ -3,7 +3,6 @@ import type { FailoverSettings } from '@skep/model';
 import type { Reason } from './explain.ts';
 import { nodeName, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { isWaitingForPredecessor, livenessReason, unreachableTaskCode } from './failover.ts';
-import { isLegacyPlainExit } from './legacy-status.ts';
 import { faultTolerance } from './managers.ts';
 import { preStartState } from './pre-start.ts';
 import { recordedCause, rolloutNotes } from './rollout-reasons.ts';
@@ -77,7 +76,7 @@ function quotedCommand({ cmd = '' }: Params = {}): Params {
 }
 
 function exitReasonOf({ code }: Params, err = ''): string {
-  return code !== undefined && isLegacyPlainExit(err) ? 'run.exit' : 'engine.unknown';
+  return code !== undefined && err === '' ? 'run.exit' : 'engine.unknown';
 }
 
 /** Returns the parameters that are derived from the status: exit code, raw error and missing label. */

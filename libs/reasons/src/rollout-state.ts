@@ -2,7 +2,6 @@ import type { UpdateState, UpdateStatus } from '@skep/model';
 import { isUpdatePaused } from '@skep/model/service-revisions';
 
 import type { ServiceFacts, TaskFacts } from './facts.ts';
-import { legacyFailedSlots, legacyPausedBy } from './legacy-status.ts';
 import { principalName } from './principal-name.ts';
 import type { ViewState } from './view-state.ts';
 
@@ -31,12 +30,12 @@ export function isOnVersion(service: ServiceFacts, task: TaskFacts): boolean {
 
 /** The number of slots whose new task failed in a completed rollout. */
 export function failedSlots({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): number {
-  return updateStatus?.failedSlots ?? legacyFailedSlots(updateStatus?.message ?? '');
+  return updateStatus?.failedSlots ?? 0;
 }
 
 /** Returns who paused a service's update. Returns undefined if it is not paused, or paused after failures. */
 export function pausedBy({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): string | undefined {
-  const { state, message = '', pausedBy: actor = legacyPausedBy(message) } = updateStatus ?? {};
+  const { state, pausedBy: actor } = updateStatus ?? {};
   return (state === 'paused' || state === 'rollback_paused') && actor !== undefined
     ? principalName(actor)
     : undefined;

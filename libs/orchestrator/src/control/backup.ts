@@ -283,6 +283,3 @@ export function updateBackupRecords(tx: WriteTx, changes: BackupRecordChanges, e
     tx.create('backup', defined({ ...result, id: env.newId() }));
   }
 }
-
-/** @deprecated */
-export const assertDrillsSupported = (_tx: unknown): void => undefined;

@@ -1,7 +1,10 @@
 import type { ServiceSpec } from '@skep/model';
+import type { WriteTx } from '@skep/store';
 
 import { createService } from '../control/service.ts';
 import { newTask } from '../reconciler/apply-task-plan.ts';
+import { bindTask } from '../volumes/place.ts';
+import { VolumeIndex } from '../volumes/volume-index.ts';
 import { TestStore } from './test-store.ts';
 
 /** Creates nodes with 4 CPUs in three zones, and puts each task on the node that `nodeOf` returns. */
@@ -26,4 +29,15 @@ export function populate(nodeCount: number, specs: readonly ServiceSpec[], nodeO
     });
   }
   return store;
+}
+
+/** Binds the slots of {@link populate} to their nodes, as the scheduler would have. */
+export function bindRunningTasks(tx: WriteTx): void {
+  const index = new VolumeIndex(tx);
+  for (const service of tx.list('service')) {
+    tx.tasksByService(service.id).forEach(({ spec, slot, nodeId = '' }) =>
+      bindTask(index, service, { spec, slot, nodeId }),
+    );
+  }
+  index.write(tx);
 }

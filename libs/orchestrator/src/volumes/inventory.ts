@@ -184,10 +184,3 @@ export function isRecovered(tx: ReadTx, connectedNodeIds: ReadonlySet<string>): 
   const index = new VolumeIndex(tx);
   return tx.list('volume').every((copy) => isConfirmed(copy) || index.boundServices(copy).every(isGlobal));
 }
-
-/** Rewrites every record unchanged, for a manager that is missing some. */
-export function rewriteVolumeRecords(tx: WriteTx): void {
-  tx.list('volume').forEach((copy) => tx.update('volume', copy));
-  tx.list('volumeTransfer').forEach((transfer) => tx.update('volumeTransfer', transfer));
-  tx.list('volumeSet').forEach((set) => tx.update('volumeSet', set));
-}

@@ -2,9 +2,8 @@ import { volumeIdOf } from '@skep/model';
 import { countReads } from '@skep/store/testing';
 import { expect, test } from 'vitest';
 
-import { populate } from '../testing/populate.ts';
+import { bindRunningTasks, populate } from '../testing/populate.ts';
 import { aSpec } from '../testing/test-store.ts';
-import { adoptTasks } from './adopt.ts';
 
 /** Binds one replica per node, each to an empty copy of the same volume. */
 async function readsToBind(replicas: number): Promise<number> {
@@ -29,7 +28,7 @@ async function readsToBind(replicas: number): Promise<number> {
       });
     }
   });
-  const { total } = await countReads(() => store.run(adoptTasks));
+  const { total } = await countReads(() => store.run(bindRunningTasks));
   expect(store.view.find('volume', 'user', 'db')).toHaveLength(replicas);
   return total;
 }

@@ -13,8 +13,8 @@ import {
 import { forgetVolume, useVolume } from '../control/volumes/volume.ts';
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
 import { VolumeCluster, mount, withMounts } from '../testing/volume-cluster.ts';
-import { adoptTasks } from './adopt.ts';
 import { RESERVATION_MS, recordDirectory, unsearchedDirectories } from './inventory.ts';
+import { restoreBindings } from './restore-bindings.ts';
 
 const STACK = { 'com.docker.stack.namespace': 'shop' };
 const db = (changes: Partial<ServiceSpec> = {}) => withMounts('db', [mount('data')], changes);
@@ -246,7 +246,7 @@ describe('a cluster with volume failover', () => {
     cluster.deploy(db());
     const [first] = cluster.nodesOf('db');
     cluster.run((tx) => tx.remove('volume', `${first}/data`));
-    cluster.run((tx) => adoptTasks(tx));
+    cluster.run((tx) => restoreBindings(tx, [first!]));
     cluster.change((tx) => restartService(tx, { service: 'db' }));
     expect(cluster.nodesOf('db')).toEqual([first]);
 

@@ -4,9 +4,8 @@ import { expect, test } from 'vitest';
 
 import { moveVolume } from '../control/volumes/volume-transfer.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
-import { populate } from '../testing/populate.ts';
+import { bindRunningTasks, populate } from '../testing/populate.ts';
 import { aSpec, type TestStore } from '../testing/test-store.ts';
-import { adoptTasks } from './adopt.ts';
 
 /** Returns three nodes. `db` has one replica on each of the first nodes, with its own copy of `data<slot>`. */
 function clusterWith(replicas: number, others: readonly ServiceSpec[]): TestStore {
@@ -30,7 +29,7 @@ function clusterWith(replicas: number, others: readonly ServiceSpec[]): TestStor
       tx.create('volume', { id: volumeIdOf(nodeId, name), name, nodeId, nodeName: nodeId, observed });
     }
   });
-  store.run(adoptTasks);
+  store.run(bindRunningTasks);
   return store;
 }
 

@@ -20,7 +20,7 @@ function elect(serviceCount: number) {
   const work = new WorkQueue();
   work.rebuild(cluster.view);
   // The adoption of volumes is one scan per term.
-  work.isAdoptionDue = false;
+  work.isBindingCheckDue = false;
   cluster.store.onApplied(({ events }) => work.addEvents(cluster.view, events));
   const context = { work, createMax: 8, wakeTimes: new WakeTimes(), allocator: new AddressAllocator() };
   const pass = (tx: WriteTx): PassResult =>

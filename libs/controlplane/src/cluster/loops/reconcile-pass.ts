@@ -1,7 +1,7 @@
 import { isSidecar, type Task } from '@skep/model';
 import {
   VolumeIndex,
-  adoptTasks,
+  restoreBindings,
   allocateNetwork,
   allocateTask,
   groupTasks,
@@ -37,10 +37,13 @@ export interface PassResult extends PassScope {
  */
 export function runPass(tx: WriteTx, context: PassContext): PassResult {
   const { work } = context;
-  const hasAdopted = work.isAdoptionDue;
-  if (hasAdopted) {
-    work.isAdoptionDue = false;
-    adoptTasks(tx);
+  const hasCheckedBindings = work.isBindingCheckDue;
+  if (hasCheckedBindings) {
+    work.isBindingCheckDue = false;
+    restoreBindings(
+      tx,
+      tx.list('node').map(({ id }) => id),
+    );
   }
   allocateNetworks(tx, context);
   if (work.isRetryDue) {
@@ -68,7 +71,7 @@ export function runPass(tx: WriteTx, context: PassContext): PassResult {
   reconcileIngressSubnets(tx);
   // These include the sidecars that were placed with their targets.
   const taskIds = [...tx.changes()].flatMap(({ kind, next }) => (kind === 'task' && next ? next.id : []));
-  return { serviceIds: shared.visited, taskIds, hasAdopted, unplacedCount };
+  return { serviceIds: shared.visited, taskIds, hasCheckedBindings, unplacedCount };
 }
 
 /** The full passes of one transaction. Each service gets at most one, and stays queued if it needs another. */

@@ -97,7 +97,7 @@ export function slotKey(serviceId: string, slot: string): string {
 export interface PassScope {
   readonly serviceIds: ReadonlySet<string>;
   readonly taskIds: readonly string[];
-  readonly hasAdopted: boolean;
+  readonly hasCheckedBindings: boolean;
 }
 
 /**
@@ -125,8 +125,8 @@ export class WorkQueue {
   /** A change may have made pending tasks schedulable. */
   isRetryDue = false;
   hasNewNetworks = false;
-  /** Tasks may run without a binding to their volumes; see `adoptTasks`. */
-  isAdoptionDue = false;
+  /** Tasks may run without a binding to their volumes; see `restoreBindings`. */
+  isBindingCheckDue = false;
   #unreadTaskIds: string[] = [];
 
   get hasServices(): boolean {
@@ -161,7 +161,7 @@ export class WorkQueue {
     this.readTasks(tx, tasksMax);
     this.isRetryDue = true;
     this.hasNewNetworks = true;
-    this.isAdoptionDue = true;
+    this.isBindingCheckDue = true;
   }
 
   /** Continues a rebuild. */
@@ -176,12 +176,12 @@ export class WorkQueue {
   }
 
   /** Queues the work of a pass again, because its writes were not committed, or only some of them. */
-  undoPass(tx: ReadTx, { serviceIds, taskIds, hasAdopted }: PassScope): void {
+  undoPass(tx: ReadTx, { serviceIds, taskIds, hasCheckedBindings }: PassScope): void {
     serviceIds.forEach((id) => this.services.add(id));
     taskIds.forEach((id) => this.nodes.syncTask(id, tx.get('task', id)));
     this.isRetryDue = true;
     this.hasNewNetworks = true;
-    this.isAdoptionDue ||= hasAdopted;
+    this.isBindingCheckDue ||= hasCheckedBindings;
   }
 
   addEvents(tx: ReadTx, events: readonly StoreEvent[]): void {

@@ -10,11 +10,7 @@ import {
   nextBackupTime,
   type BackupDamage,
 } from '@skep/orchestrator';
-import {
-  assertBackupScope,
-  assertDrillsSupported,
-  requireBackupPlan,
-} from '@skep/orchestrator/control/backup';
+import { assertBackupScope, requireBackupPlan } from '@skep/orchestrator/control/backup';
 import { resolveNode } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
@@ -109,9 +105,7 @@ export class BackupController implements Controller {
       );
     }
     const { type, name, passphrase } = request;
-    if (type === 'drill') {
-      ports.view(assertDrillsSupported);
-    }
+
     const find = (): BackupReplicas => ports.view((tx) => findBackup(tx, name, NEEDED_PARTS[type]));
     // With an empty queue the request fails at once. Otherwise an earlier job may still create the backup.
     if (this.#queue.isIdle) {

@@ -9,7 +9,7 @@ import {
 import type { BodyOf, Plan } from '@skep/contract';
 import { SwarmError, assert, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { GitCommit, Stack, StackGit } from '@skep/model';
-import { assertGitBuildsSupported, changeStackGit } from '@skep/orchestrator/control/stacks/stack-git';
+import { changeStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
 import type { GitAttempt } from '../deployments/git-attempt.ts';
 import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';
@@ -127,9 +127,7 @@ export class GitDeployer<C extends Requester> {
     if (effective === undefined) {
       throw settingsChanged(name);
     }
-    if (effective.build !== undefined) {
-      this.#ports.view(assertGitBuildsSupported);
-    }
+
     const deployedCommit = settings === undefined && isForced !== true ? stored?.git?.commit.id : undefined;
     const fetched = await this.#fetcher.read(name, locationOf(request, effective, stored), {
       caller,

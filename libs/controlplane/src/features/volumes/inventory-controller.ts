@@ -1,8 +1,7 @@
 import { errorMessage } from '@skep/kernel';
-import type { Cluster, Node, ObservedVolume, Task } from '@skep/model';
+import type { Node, ObservedVolume, Task } from '@skep/model';
 import {
   RESERVATION_MS,
-  adoptTasks,
   applyInventories,
   dropSearchResults,
   followData,
@@ -27,18 +26,6 @@ export interface InventoryPorts extends VolumePorts {
   connectedNodeIds(): readonly string[];
 }
 
-/** The work that has accumulated for the next pass. */
-interface Work {
-  readonly nodeIds: Set<string>;
-  /** The cluster was restored from a backup. */
-  isAdoptionDue: boolean;
-}
-
-const startsRecovery = (before: Cluster | undefined, after: Cluster | undefined): boolean =>
-  after?.recovery !== undefined && before?.recovery === undefined;
-
-const noWork = (): Work => ({ nodeIds: new Set(), isAdoptionDue: false });
-
 /**
  * Reconciles the volume records with the nodes' reports, searches the nodes for data directories, and ends the recovery
  * of a restored cluster.
@@ -49,16 +36,17 @@ export class InventoryController implements Controller {
   readonly #searching = new Set<string>();
   readonly #subscriptions: readonly (() => void)[];
   readonly #marks: MarkSender;
-  #work: Work;
+  /** The nodes to check in the next pass. */
+  #nodeIds: Set<string>;
 
   constructor(ports: InventoryPorts, term: Term) {
     this.#ports = ports;
     this.#term = term;
     this.#marks = new MarkSender(ports);
-    this.#work = { ...noWork(), nodeIds: new Set(ports.reports.nodeIds()) };
+    this.#nodeIds = new Set(ports.reports.nodeIds());
     this.#subscriptions = [
       ports.reports.onReport((nodeId) => {
-        this.#work.nodeIds.add(nodeId);
+        this.#nodeIds.add(nodeId);
         term.wake();
       }),
       ports.onApplied(({ events }) => {
@@ -71,19 +59,18 @@ export class InventoryController implements Controller {
 
   async reconcile(): Promise<number | undefined> {
     const ports = this.#ports;
-    const work = this.#work;
-    this.#work = noWork();
+    const nodeIds = this.#nodeIds;
+    this.#nodeIds = new Set();
     ports.view(unsearchedDirectories).forEach((path) => void this.#search(path));
     try {
       const { value: waiting } = await ports.updateInBatches(leaderContext<readonly string[]>(ports), (tx) =>
-        this.#decide(tx, work),
+        this.#decide(tx, nodeIds),
       );
-      waiting.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
+      waiting.forEach((nodeId) => this.#nodeIds.add(nodeId));
       return this.#marks.sendDue() ?? (waiting.length > 0 ? RESERVATION_MS : undefined);
     } catch (error) {
       ports.log.debug({ err: errorMessage(error) }, 'failed to write volume records');
-      work.nodeIds.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
-      this.#work.isAdoptionDue ||= work.isAdoptionDue;
+      nodeIds.forEach((nodeId) => this.#nodeIds.add(nodeId));
       return RETRY_MS;
     }
   }
@@ -96,20 +83,19 @@ export class InventoryController implements Controller {
   #onEvent(event: StoreEvent): boolean {
     switch (event.kind) {
       case 'volume':
-        this.#work.nodeIds.add((event.new ?? event.old)?.nodeId ?? '');
+        this.#nodeIds.add((event.new ?? event.old)?.nodeId ?? '');
         return true;
       case 'service':
         return (event.new ?? event.old)?.spec.task.container.mounts !== undefined;
       case 'task':
         return this.#onTaskEvent(event.old, event.new);
       case 'cluster':
-        this.#work.isAdoptionDue ||= startsRecovery(event.old, event.new);
         return true;
       case 'node':
         return this.#onNodeEvent(event.old, event.new);
       case 'backup':
         // A backup that is found in the destination can show that a copy is outdated.
-        this.#ports.reports.nodeIds().forEach((nodeId) => this.#work.nodeIds.add(nodeId));
+        this.#ports.reports.nodeIds().forEach((nodeId) => this.#nodeIds.add(nodeId));
         return true;
       case 'volumeTransfer':
         return true;
@@ -123,36 +109,30 @@ export class InventoryController implements Controller {
     if (!isNewlyAssigned || after.nodeId === undefined || after.spec.container.mounts === undefined) {
       return false;
     }
-    this.#work.nodeIds.add(after.nodeId);
+    this.#nodeIds.add(after.nodeId);
     return true;
   }
 
   #onNodeEvent(before: Node | undefined, after: Node | undefined): boolean {
     if (after?.status.state !== 'ready') {
       // Its host may have rejoined under a new node ID.
-      this.#ports.reports.nodeIds().forEach((nodeId) => this.#work.nodeIds.add(nodeId));
+      this.#ports.reports.nodeIds().forEach((nodeId) => this.#nodeIds.add(nodeId));
       return true;
     }
     return after.sessionEpoch !== before?.sessionEpoch;
   }
 
   /** Returns the nodes to check again later. */
-  #decide(tx: WriteTx, work: Work): readonly string[] {
-    if (work.isAdoptionDue) {
-      adoptTasks(tx, { withEnded: true });
-    }
-    restoreBindings(tx, [...work.nodeIds]);
-    const inventories = [...work.nodeIds].flatMap((nodeId): Inventory[] => {
+  #decide(tx: WriteTx, nodeIds: ReadonlySet<string>): readonly string[] {
+    restoreBindings(tx, [...nodeIds]);
+    const inventories = [...nodeIds].flatMap((nodeId): Inventory[] => {
       const report = tx.get('node', nodeId) && this.#ports.reports.get(nodeId);
       return report === undefined
         ? []
         : [{ ...report, nodeId, isComplete: report.volumes.length < VOLUME_REPORT_MAX }];
     });
     const waiting = applyInventories(tx, inventories);
-    followData(
-      tx,
-      new Set(this.#ports.reports.nodeIds().filter((nodeId) => !this.#work.nodeIds.has(nodeId))),
-    );
+    followData(tx, new Set(this.#ports.reports.nodeIds().filter((nodeId) => !this.#nodeIds.has(nodeId))));
     dropSearchResults(tx);
     if (tx.cluster()?.recovery !== undefined && isRecovered(tx, new Set(this.#ports.connectedNodeIds()))) {
       endRecovery(tx);

@@ -41,6 +41,3 @@ export function changeStackGit(
   const { deployedAtMs = stack.updatedAtMs } = stack;
   return tx.update('stack', defined<Stack>({ ...stack, deployedAtMs, git }));
 }
-
-/** @deprecated */
-export const assertGitBuildsSupported = (_tx: unknown): void => undefined;

@@ -54,7 +54,7 @@ function servicesOf(tx: ReadTx, { name, releases }: Stack): Service[] {
     .sort((a, b) => (a.spec.name < b.spec.name ? -1 : 1));
 }
 
-/** Whether the current revision has served. One that an earlier version deployed has no record, so its services decide. */
+/** Whether the current revision has served. Without a record of releases, its services decide. */
 function hasServed(tx: ReadTx, stack: Stack): boolean {
   if (stack.incompleteDeploy !== undefined) {
     return false;
