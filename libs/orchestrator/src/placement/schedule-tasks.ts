@@ -11,7 +11,6 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { placementGate } from '../failover/start-gates.ts';
-import { restartNodeOf } from '../nodes/disk-pressure.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { demandOf, type Demand } from '../scheduler/demand.ts';
 import type { Explanation } from '../scheduler/explain.ts';
@@ -24,6 +23,7 @@ import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { alternatesOf, stopsFirst } from './alternates.ts';
 import { withServiceName } from './fit.ts';
+import { mayRestart, restartOf } from './restarts.ts';
 import {
   currentSidecarTasks,
   hasAllSidecarTasks,
@@ -201,11 +201,11 @@ function scheduleWithVolumes(tx: WriteTx, context: PlaceContext, task: Task): bo
     tx.tasksBySlot(task.serviceId, task.slot).some(isServingTask);
   const effective = { ...context, demand: effectiveDemand, ...(isHandover ? { canFailOver: false } : {}) };
   const first = placeWithVolumes(effective, task);
-  const restartsOn = first.explanation?.reason.code === 'sched.disk' ? restartNodeOf(tx, task) : undefined;
+  const restart = mayRestart(demand, first.explanation?.reason.code) ? restartOf(tx, task) : undefined;
   const { abandoned = [], ...result } =
-    restartsOn === undefined
+    restart === undefined
       ? first
-      : placeWithVolumes({ ...effective, demand: { ...effectiveDemand, restartsOn } }, task);
+      : placeWithVolumes({ ...effective, demand: { ...effectiveDemand, restart } }, task);
   index.write(tx);
   writeResult(tx, result);
   for (const { nodeId } of result.placed) {
@@ -259,22 +259,22 @@ function colocateWithReplaced(
   return [{ ...result, unplaced: result.unplaced.filter((id) => !placed.has(id)) }, ...colocated];
 }
 
-/** Places the tasks that only fit on the node under disk pressure where their slot ran before. */
+/** Places the tasks that only fit on the node where their slot ran before. */
 function withRestarts(
   tx: WriteTx,
   nodes: NodeSet,
   { demand, result }: { readonly demand: Demand; readonly result: GroupResult },
 ): readonly GroupResult[] {
-  if (result.explanation?.reason.code !== 'sched.disk') {
+  if (!mayRestart(demand, result.explanation?.reason.code)) {
     return [result];
   }
   const placed = result.unplaced.flatMap((id) => {
     const task = tx.get('task', id);
-    const nodeId = task && restartNodeOf(tx, task);
+    const restart = task && restartOf(tx, task);
     const maxReplicasPerNode = task?.nodeId === undefined ? demand.maxReplicasPerNode : 0;
-    return nodeId === undefined
+    return restart === undefined
       ? []
-      : schedulePreassigned(nodes, { ...demand, maxReplicasPerNode, restartsOn: nodeId }, { id, nodeId })
+      : schedulePreassigned(nodes, { ...demand, maxReplicasPerNode, restart }, { id, nodeId: restart.nodeId })
           .placed;
   });
   const ids = new Set(placed.map(({ taskId }) => taskId));

@@ -53,8 +53,10 @@ export interface Demand {
   readonly logDriver: string | undefined;
   /** Limits the search to some nodes; the others do not appear in the explanation. */
   readonly among?: (nodeId: string) => boolean;
-  /** A node that may take the task despite disk pressure; see `restartNodeOf`. */
-  readonly restartsOn?: string;
+  /** The exceptions on the node where the task's slot last ran; see `restartOf`. */
+  readonly restart?:
+    | { readonly nodeId: string; readonly ignoresDisk: boolean; readonly ignoresReserved: boolean }
+    | undefined;
   /** The task joins one that is already on its node, so a pause, a drain or disk pressure does not exclude that node. */
   readonly isSidecar?: boolean;
   /** Returns why one of the task's sidecars cannot run on a node; see `withSidecars`. */

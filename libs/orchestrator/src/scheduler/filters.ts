@@ -8,6 +8,7 @@ import {
   type Platform,
   type TaskReason,
 } from '@skep/model';
+import { NO_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 
 import { hasDiskPressure } from '../nodes/disk-pressure.ts';
 import type { Demand } from './demand.ts';
@@ -72,10 +73,16 @@ const resources: Filter = {
   isDynamic: true,
   appliesTo: (demand) => demand.nanoCpus > 0 || demand.memoryBytes > 0 || demand.generic.length > 0,
   // A node is overcommitted if its capacity shrank or its system reservation grew.
-  fits: (demand, info) =>
-    Math.max(0, info.freeNanoCpus) >= demand.nanoCpus &&
-    Math.max(0, info.freeMemoryBytes) >= demand.memoryBytes &&
-    info.generic.canSatisfy(demand.generic),
+  fits: (demand, info) => {
+    const { restart } = demand;
+    const extra =
+      restart?.nodeId === info.id && restart.ignoresReserved ? info.systemReserved : NO_SYSTEM_RESERVED;
+    return (
+      Math.max(0, info.freeNanoCpus + extra.nanoCpus) >= demand.nanoCpus &&
+      Math.max(0, info.freeMemoryBytes + extra.memoryBytes) >= demand.memoryBytes &&
+      info.generic.canSatisfy(demand.generic)
+    );
+  },
   explain: onNodes('insufficient resources'),
   reason: resourceReason,
 };
@@ -290,7 +297,8 @@ const disk: Filter = {
   name: 'disk',
   isDynamic: false,
   appliesTo: (demand) => demand.isSidecar !== true,
-  fits: (demand, info) => !hasDiskPressure(info.node) || demand.restartsOn === info.id,
+  fits: ({ restart }, info) =>
+    !hasDiskPressure(info.node) || (restart?.nodeId === info.id && restart.ignoresDisk),
   explain: onNodes('disk pressure'),
   reason: (_demand, [info]) => ({
     code: 'sched.disk',

@@ -41,7 +41,7 @@ export class NodeSet {
   readonly #reservations = new Map<string, Reservation>();
   /** The number of reservations per service. */
   readonly #countByService = new Map<string, number>();
-  #systemReserved: Cluster['systemReserved'];
+  #systemReserved: Cluster['systemReserved'] | undefined;
   /** Set if only the tasks of these services are known individually. */
   #trackedIds: Set<string> | undefined;
 

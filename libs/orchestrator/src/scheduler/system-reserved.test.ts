@@ -36,7 +36,7 @@ test('follows changes of the capacity and of the setting', () => {
   const { nodes, info } = setUp(GIB);
   nodes.syncNode('n1', setUp(4 * GIB).info.node);
   expect(info.freeMemoryBytes).toBe(3.5 * GIB);
-  nodes.syncCluster({});
+  nodes.syncCluster({ systemReserved: { nanoCpus: 0, memoryBytes: 0 } });
   expect(info.freeMemoryBytes).toBe(4 * GIB);
 });
 
