@@ -185,6 +185,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'backup.unscheduled': ['swarm backup schedule'],
   'channel.failing': ['swarm notification test {self}'],
   'channel.unverified': ['swarm notification test {self}'],
+  'upgrade.behind': ['swarm upgrade status'],
   'upgrade.failed': ['swarm upgrade status'],
   'rebalance.failed': ['swarm service ps {self}'],
   'cluster.sso': ['swarm sso test'],

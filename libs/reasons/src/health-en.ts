@@ -36,6 +36,7 @@ export const healthEn = {
     'channel.failing': 'Notifications to {self} are not delivered: {error}',
     'channel.unverified':
       'Notifications to {self} failed earlier, and the current leader has not sent one yet.',
+    'upgrade.behind': 'These nodes run an older version of Skep than the cluster: {nodes}.',
     'upgrade.failed': 'The upgrade stopped at {node}: {error}',
     'rebalance.failed': 'A task could not move to {node}: {error}',
   },
@@ -70,6 +71,7 @@ export const healthEn = {
     'cluster.auditLost': 'Export the missing entries from another manager.',
     'channel.failing': 'Fix the channel, then send a test message.',
     'channel.unverified': 'Send a test message.',
+    'upgrade.behind': 'Upgrade them. Until then, they lack the newest features and fixes.',
     'upgrade.failed': 'Fix the cause, then resume or cancel the upgrade.',
     'rebalance.failed': 'Fix the cause or add a placement constraint, then rebalance again.',
   },

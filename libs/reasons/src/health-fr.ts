@@ -38,6 +38,7 @@ export const healthFr = {
     'cluster.auditLost':
       'Des entrées d’audit n’ont pas été transmises à {destinations}, car le leader ne les avait plus.',
     'channel.failing': 'Les notifications vers {self} ne sont pas remises : {error}',
+    'upgrade.behind': 'Ces nœuds exécutent une version de Skep plus ancienne que celle du cluster : {nodes}.',
     'upgrade.failed': 'La mise à niveau s’est arrêtée à {node} : {error}',
     'rebalance.failed': 'Une tâche n’a pas pu être déplacée vers {node} : {error}',
   },
@@ -72,6 +73,7 @@ export const healthFr = {
     'cluster.auditLost': 'Exportez les entrées manquantes depuis un autre manager.',
     'channel.failing': 'Corrigez le canal, puis envoyez un message de test.',
     'channel.unverified': 'Envoyez un message de test.',
+    'upgrade.behind': 'Mettez-les à niveau. D’ici là, il leur manque les dernières fonctions et corrections.',
     'upgrade.failed': 'Corrigez la cause, puis reprenez ou annulez la mise à niveau.',
     'rebalance.failed': 'Corrigez la cause ou ajoutez une contrainte de placement, puis rééquilibrez.',
   },

@@ -37,7 +37,6 @@ const REASONS: Readonly<Record<string, Readonly<Record<Language, string>>>> = {
     'la tâche ne s’exécute pas ou est en cours de remplacement',
   ),
   nodeInactive: text('its node is not ready and active', 'son nœud n’est pas prêt et actif'),
-
   earlierFailure: text('another move of the service failed', 'un autre déplacement du service a échoué'),
   targetUnavailable: text(
     'the new node cannot run the task',

@@ -1,16 +1,18 @@
-import { isRenaming } from '@skep/model';
+import { SESSION_LEVEL, isRenaming, sessionLevelOf } from '@skep/model';
 import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
-import { nodeName } from '@skep/reasons';
+import { formatNodeNames, nodeName } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';
 import { nodeSubject, serviceSubject, stackSubject } from '../subjects.ts';
 import { DAY_MS } from '../time.ts';
+import { clusterHint } from './cluster-hint.ts';
 
 /** How long a failed operation that left everything running is shown, unless it is repeated. */
 const SHOWN_MS = DAY_MS;
 
-export function checkUpgrade({ tx, nodeOf }: ClusterState): CheckResult {
+export function checkUpgrade({ tx, nodeOf }: Pick<ClusterState, 'tx' | 'nodeOf'>): CheckResult {
   const upgrade = latestUpgrade(tx);
   const nodes = upgrade?.state === 'running' || upgrade?.state === 'paused' ? upgrade.nodes : [];
   const findings = nodes.flatMap(({ nodeId, failure }): Finding | [] => {
@@ -21,7 +23,18 @@ export function checkUpgrade({ tx, nodeOf }: ClusterState): CheckResult {
     const reason = { code: 'upgrade.failed', params: { node: nodeName(node), error: failure } };
     return { subject: nodeSubject(node), severity: 'error', reason, alert: { holdMs: 0 } };
   });
-  return { checked: nodes.length, findings };
+  // A running upgrade is about to reach them.
+  const behind = upgrade?.state === 'running' ? [] : nodesBehind(tx);
+  return { checked: nodes.length, findings: [...findings, ...behind] };
+}
+
+function nodesBehind(tx: ReadTx): Finding[] {
+  const nodes = tx
+    .list('node')
+    .filter(({ description }) => description !== undefined && sessionLevelOf(description) < SESSION_LEVEL);
+  return nodes.length === 0
+    ? []
+    : [{ ...clusterHint('upgrade.behind', { nodes: formatNodeNames(nodes) }), severity: 'warning' }];
 }
 
 /** A task that cannot start on another node would not survive a failover either. */

@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest';
 
 import {
   DEFAULT_CLUSTER_SETTINGS,
+  SESSION_LEVEL,
+  SESSION_LEVEL_LABEL,
   WIREGUARD_LABEL,
   WIREGUARD_PROBLEM_LABEL,
   HOST_NETWORKS_LABEL,
@@ -21,6 +23,7 @@ import type { CheckResult } from '../check.ts';
 import { checkEncryption } from './encryption.ts';
 import { checkExposure } from './exposure.ts';
 import { checkDnsProgram, dockerListenerFindings } from './manager-probes.ts';
+import { checkUpgrade } from './operations.ts';
 import { checkSettings } from './settings.ts';
 import { checkSubnets } from './subnets.ts';
 import { checkVolumes } from './volumes.ts';
@@ -183,6 +186,29 @@ test.each<[string, string[], string, RegExp[]]>([
 ])('pool %s, ingress %j, host networks %j', (pool, subnets, hosts, expected) => {
   const objects = [node('h1', { [HOST_NETWORKS_LABEL]: hosts }), ingress(...subnets)];
   expect(run(checkSubnets, { addressPools: [pool] }, ...objects)).toEqual(matching(expected));
+});
+
+test.each([
+  ['203.0.113.2', {}, [/^warning .*h1, h2 in plain text: ingress/]],
+  ['203.0.113.2', { hasEncryptedLinks: true }, []],
+  ['10.0.0.2', {}, []],
+] as const)('overlay traffic between nodes at %s with %j raises the alerts %j', (addr, change, expected) => {
+  const nodes = ['h1', 'h2'].map((id) =>
+    node(id, { 'skep.host-addresses': addr }, { status: { state: 'ready', addr }, ...change }),
+  );
+  const lines = run(checkExposure, {}, ...nodes, ingress());
+  expect(lines.filter((line) => !line.startsWith('info'))).toEqual(matching([...expected]));
+});
+
+test('one warning names the nodes that run an older version', () => {
+  const at = (id: string, level: number): Add => node(id, { [SESSION_LEVEL_LABEL]: String(level) });
+  const check = (...nodes: Add[]) =>
+    run(({ tx }) => checkUpgrade({ tx, nodeOf: (id) => tx.get('node', id) }), {}, ...nodes);
+  const current = [at('h1', SESSION_LEVEL), at('ahead', SESSION_LEVEL + 1), node('joining')];
+  expect(check(...current)).toEqual([]);
+  expect(check(...current, at('h2', SESSION_LEVEL - 1), node('h3', {}))).toEqual(
+    matching([/^warning .*older version.*: h2, h3\. /]),
+  );
 });
 
 describe('volumes', () => {
