@@ -22,8 +22,6 @@ export type Duties = Readonly<Partial<Record<DutyRole, readonly LeaderDuty[]>>>;
 
 /** Hooks that extend each simulated manager. */
 export interface ManagerExtension {
-  /** Whether a manager has version 0.1.0, and so reports no level. */
-  isLegacyManager?(nodeId: string): boolean;
   /** Creates the duties of a manager process. It is called again after each crash. */
   duties?(manager: ManagerParts): Duties;
   /** Returns the transaction that the control loops see. */

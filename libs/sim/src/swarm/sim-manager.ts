@@ -57,8 +57,7 @@ export class SimManager implements MemberApplication {
   readonly #leadership: Leadership;
   readonly #group: SimGroup;
   readonly #membershipController: MembershipController;
-  /** Managers that announced no level. They announce again, because they may be upgraded. */
-  readonly #legacyIds = new Set<string>();
+
   #membership: Membership | undefined;
   #leader: Member | undefined;
   #term = 0;
@@ -204,15 +203,9 @@ export class SimManager implements MemberApplication {
   }
 
   #announce(nodeId: string): void {
-    const isLegacy = this.#options.extension.isLegacyManager(nodeId);
-    if (isLegacy) {
-      this.#legacyIds.add(nodeId);
-    } else {
-      this.#legacyIds.delete(nodeId);
-    }
     this.#membershipController.announced(nodeId, {
       apiUrl: undefined,
-      level: isLegacy ? undefined : MANAGER_LEVEL,
+      level: MANAGER_LEVEL,
     });
   }
 
@@ -290,11 +283,6 @@ export class SimManager implements MemberApplication {
   onTick(node: RaftNode): void {
     this.#port.onTick(node);
     this.#group.onTick(node);
-    for (const nodeId of this.#legacyIds) {
-      if (!this.#options.extension.isLegacyManager(nodeId)) {
-        this.#announce(nodeId);
-      }
-    }
   }
 }
 

@@ -46,7 +46,6 @@ export function combine(extensions: readonly WorldExtension[]): CombinedExtensio
       return engines.length === 0 ? {} : defined({ version, labels });
     },
     proxyOf: (nodeId) => extensions.flatMap((each) => each.proxyOf?.(nodeId) ?? [])[0],
-    isLegacyManager: (nodeId) => extensions.some((each) => each.isLegacyManager?.(nodeId) === true),
     setUp: (tx) => extensions.forEach((each) => each.setUp?.(tx)),
     start: () => extensions.forEach((each) => each.start?.()),
     duties: (manager) => {
