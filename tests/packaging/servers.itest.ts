@@ -7,28 +7,33 @@ import { fileURLToPath } from 'node:url';
 
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 
+import { VERSION } from '@skep/kernel';
 import { must, waitUntil } from '@skep/lab';
 import { GATEWAY_ADDRESS, Servers, chooseAccelerator, outside, type Server } from '@skep/lab/servers';
 
+import { PREVIOUS } from '../compatibility/releases.ts';
+import { buildReleasedDeb } from './released-package.ts';
+
 /**
- * Tests the operator lifecycle on three fresh Debian 12 and 13 virtual machines. It takes about an hour in emulation,
- * so it runs only with SKEP_SERVERS=1. The tests run in order and share state.
+ * Tests the operator lifecycle on three fresh Debian 12 and 13 virtual machines: they install the previous release and
+ * upgrade to the current package. It takes about an hour in emulation, so it runs only with SKEP_SERVERS=1. The tests
+ * run in order and share state.
  */
 const isEnabled = process.env['SKEP_SERVERS'] === '1';
 const MINUTE_MS = 60_000;
 /** The upgrade has five consecutive steps: the upload, the download by all nodes, and three installations. */
 const UPGRADE_STEP_MINUTES = 15;
 const UPGRADE_TIMEOUT_MS = 5 * UPGRADE_STEP_MINUTES * MINUTE_MS;
-vi.setConfig({ testTimeout: UPGRADE_TIMEOUT_MS + 5 * MINUTE_MS, hookTimeout: 30 * MINUTE_MS });
+vi.setConfig({ testTimeout: UPGRADE_TIMEOUT_MS + 15 * MINUTE_MS, hookTimeout: 60 * MINUTE_MS });
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const NODE = [process.execPath, '--disable-warning=ExperimentalWarning'];
-const [OLD, NEW] = ['1.0.0', '1.0.1'];
+const CURRENT_DEB = `skep_${VERSION}_amd64.deb`;
 /** The higher rate saturates emulated hosts, and leaves too little CPU time for the upgrade. */
 const REQUESTS_PER_SECOND = { kvm: 50, tcg: 10 };
 
 let folder = '';
-const packageOf = (version: string): string => join(folder, `skep_${version}_amd64.deb`);
+let previousDeb = '';
 let servers: Servers;
 let [one, two, three]: Server[] = [];
 let all: readonly Server[] = [];
@@ -56,11 +61,10 @@ beforeAll(async () => {
     return;
   }
   folder = mkdtempSync(join(tmpdir(), 'skep-servers-'));
-  servers = new Servers({ deb: packageOf(OLD), log });
-  for (const version of [OLD, NEW]) {
-    const options = ['--no-build', '--quick', '--only', 'deb', '--version', version, '--out', folder];
-    await must([...NODE, join(ROOT, 'tools/package.mjs'), ...options]);
-  }
+  previousDeb = await buildReleasedDeb(PREVIOUS);
+  servers = new Servers({ deb: previousDeb, log });
+  const options = ['--no-build', '--quick', '--only', 'deb', '--version', VERSION, '--out', folder];
+  await must([...NODE, join(ROOT, 'tools/package.mjs'), ...options]);
   await servers.prepare();
   all = await Promise.all([
     servers.add('one', 'bookworm'),
@@ -102,7 +106,7 @@ const ufw = [
 ].join(' && ');
 
 async function install(server: Server): Promise<void> {
-  await server.copy(packageOf(OLD), '/root/skep.deb');
+  await server.copy(previousDeb, '/root/skep.deb');
   await server.must('apt install -y ./skep.deb 2>/dev/null');
 }
 
@@ -131,6 +135,9 @@ async function nodes(): Promise<readonly string[]> {
     .toSorted();
 }
 
+const readyAt = (version: string, ...names: readonly string[]): string[] =>
+  names.map((name) => `${name} ready ${version}`);
+
 test.runIf(isEnabled)('three hosts behind ufw form a swarm, by manual join and over SSH', async () => {
   await forEachServer((server) => server.must(ufw));
   before = await Promise.all(all.map(inventory));
@@ -148,7 +155,7 @@ test.runIf(isEnabled)('three hosts behind ufw form a swarm, by manual join and o
   await one!.must(`swarm node add ssh://root@${three!.address}`);
   expect(await three!.must('systemctl is-active skep.socket skep.service')).toMatch(/^active\s+active\s*$/);
   await allowRegistry(three!);
-  expect(await nodes()).toEqual(['one ready 1.0.0', 'three ready 1.0.0', 'two ready 1.0.0']);
+  expect(await nodes()).toEqual(readyAt(PREVIOUS.version, 'one', 'three', 'two'));
 });
 
 test.runIf(isEnabled)('the sample stack responds on every host, and closed ports stay closed', async () => {
@@ -203,8 +210,18 @@ test.runIf(isEnabled)(
   },
 );
 
-test.runIf(isEnabled)('upgrades the cluster with apt without losing a request', async () => {
-  await one!.copy(packageOf(NEW), `/root/skep_${NEW}_amd64.deb`);
+const MIGRATION_POLL = { timeout: 10 * MINUTE_MS, interval: 5_000 };
+
+async function eventActions(): Promise<string[]> {
+  const lines = await one!.must('swarm events --limit 500 --format json');
+  return lines
+    .trim()
+    .split('\n')
+    .map((line) => (JSON.parse(line) as { readonly action: string }).action);
+}
+
+test.runIf(isEnabled)('upgrades the previous release with apt without losing a request', async () => {
+  await one!.copy(join(folder, CURRENT_DEB), `/root/${CURRENT_DEB}`);
   // An emulated swarmd restarts in up to two minutes. The leader allows one minute, or three heartbeats.
   await one!.must('swarm update --dispatcher-heartbeat 60s');
   const running = await containers();
@@ -218,9 +235,11 @@ test.runIf(isEnabled)('upgrades the cluster with apt without losing a request', 
   const closed = once(child, 'close');
   try {
     await one!.must(
-      `swarm upgrade --timeout ${String(UPGRADE_STEP_MINUTES)}m skep_${NEW}_amd64.deb`,
+      `swarm upgrade --timeout ${String(UPGRADE_STEP_MINUTES)}m ${CURRENT_DEB}`,
       UPGRADE_TIMEOUT_MS,
     );
+    // The load continues until the state is migrated.
+    await expect.poll(eventActions, MIGRATION_POLL).toContain('cluster.migrated');
   } finally {
     child.stdin.end();
     await closed;
@@ -229,12 +248,12 @@ test.runIf(isEnabled)('upgrades the cluster with apt without losing a request', 
   const { sent, succeeded, failed } = JSON.parse(output) as Record<string, unknown>;
   expect({ succeeded, failed }).toEqual({ succeeded: sent, failed: {} });
   expect(await containers()).toBe(running);
-  expect(await nodes()).toEqual(['one ready 1.0.1', 'three ready 1.0.1', 'two ready 1.0.1']);
+  expect(await nodes()).toEqual(readyAt(VERSION, 'one', 'three', 'two'));
 });
 
 test.runIf(isEnabled)('removes the third host and its systemd units over SSH', async () => {
   await one!.must(`swarm node rm --uninstall --purge three ssh://root@${three!.address}`);
-  expect(await nodes()).toEqual(['one ready 1.0.1', 'two ready 1.0.1']);
+  expect(await nodes()).toEqual(readyAt(VERSION, 'one', 'two'));
   expect((await three!.run("systemctl list-unit-files 'skep*'")).stdout).toContain('0 unit files');
 });
 
