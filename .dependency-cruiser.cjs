@@ -410,6 +410,7 @@ module.exports = {
           '^libs/(kernel|oci|store)/src/testing/index\\.ts$',
           '^libs/kernel/src/(backoff|budget|closest|decode-text|deep-equal|errors|hide-secrets|host-port|ip|json|loopback|pasted-yaml|shell-quote|split-words|timers|units)\\.ts$',
           '^libs/io/src/',
+          '^apps/cli/src/testing/manual-commands\\.ts$',
           '^libs/health/src/host/index\\.ts$',
           '^libs/contract/src/all-pages\\.ts$',
           '^libs/compose/src/testing/used-keys\\.ts$',

@@ -9,12 +9,18 @@ export interface CodeBlock {
 
 /** Returns the fenced code blocks of a page, given by its path in the repository. */
 export function readCodeBlocks(page: string): CodeBlock[] {
-  const markdown = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
+  return codeBlocksOf(readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8'));
+}
+
+/** Returns the fenced code blocks of a text. A block in a list item loses its indentation. */
+export function codeBlocksOf(markdown: string): CodeBlock[] {
   let section = '';
-  return [...markdown.matchAll(/^#+ (.*)$|^```(\w*)\n([\s\S]*?)^```/gm)].flatMap(
-    ([, heading, language = '', text = '']) => {
+  return [...markdown.matchAll(/^#+ (.*)$|^( *)```(\w*)\n([\s\S]*?)^ *```/gm)].flatMap(
+    ([, heading, indent = '', language = '', text = '']) => {
       section = heading ?? section;
-      return heading === undefined ? [{ section, language, text }] : [];
+      return heading === undefined
+        ? [{ section, language, text: text.replace(new RegExp(`^${indent}`, 'gm'), '') }]
+        : [];
     },
   );
 }

@@ -28,7 +28,7 @@ export const STEPS = {
   docker: 'the Docker API with real clients',
   host: 'everything else that needs one real host',
   cluster: 'labs of several hosts',
-  compatibility: 'data, clients and clusters of released versions',
+  compatibility: 'the data of every release; the clients, manual and clusters of the previous one',
   packaging: 'packages, installation and adding a host over SSH',
   console: 'the console in a browser, against a fake manager',
   e2e: 'the console in a browser, against a real cluster',
