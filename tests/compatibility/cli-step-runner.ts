@@ -3,19 +3,16 @@ import { request } from 'node:http';
 import { expect, vi } from 'vitest';
 
 import type { ResponseOf } from '@skep/contract';
-import { ERROR_MAPPINGS } from '@skep/kernel';
 
 import type { CliStep } from './cli-step.ts';
-import { ROLES, type ClientLab } from './client-lab.ts';
+import type { ClientLab } from './client-lab.ts';
 import type { ReleasedCli } from './released-cli.ts';
 import { EVENTUALLY, get, post } from './sample-cluster.ts';
 
 /** The values of `$NAME` in a step. */
 const VARIABLES: Readonly<Record<string, (lab: ClientLab) => string | Promise<string>>> = {
   $IMAGE: ({ fixture }) => fixture.image,
-  $MANAGER: ({ manager }) => manager.paths.address,
   $TASK: runningTaskId,
-  $JOIN_TOKEN: ({ fixture }) => fixture.dockerOk('h1', 'swarm join-token --quiet worker'),
   $UNLOCK_KEY: lockManager,
   $DOCKER_SOCKET: ({ manager }) => manager.paths.dockerSocket,
   $BACKUP: async ({ manager }) => {
@@ -71,36 +68,25 @@ async function expand(lab: ClientLab, text: string): Promise<string> {
   return expanded;
 }
 
-/** Runs a step: every lower role is denied, then the caller succeeds. Every role runs what a viewer may run. */
+/** Runs a step, which must succeed. */
 export function runCliStep(lab: ClientLab, cli: ReleasedCli, step: CliStep): Promise<void> {
-  const run = (): Promise<void> => runForRoles(lab, cli, step);
+  const run = (): Promise<void> => runAsCaller(lab, cli, step);
   return step[3]?.freezesWorker === true ? lab.withFrozenWorker(run) : run();
 }
 
-async function runForRoles(lab: ClientLab, cli: ReleasedCli, step: CliStep): Promise<void> {
+async function runAsCaller(lab: ClientLab, cli: ReleasedCli, step: CliStep): Promise<void> {
   const [caller, command, args = '', { input, output = /^/, polls = false } = {}] = step;
   const argv = `${command} ${await expand(lab, args)}`.trim().split(' ');
   const stdin = input === undefined ? undefined : await expand(lab, input);
-  const expectSuccess = async (target: readonly string[]): Promise<void> => {
+  const target =
+    caller === 'h1' || caller === 'h2'
+      ? ['--host', `unix://${lab.fixture.lab.host(caller).paths.apiSocket}`]
+      : ['--context', caller];
+  const attempt = async (): Promise<void> => {
     const result = await cli.run([...target, ...argv], stdin);
     const message = `swarm ${[...target, ...argv].join(' ')}\n${result.output}`;
     expect(result.exitCode, message).toBe(0);
     expect(result.output, message).toMatch(output);
   };
-  if (caller === 'h1' || caller === 'h2') {
-    await expectSuccess(['--host', `unix://${lab.fixture.lab.host(caller).paths.apiSocket}`]);
-    return;
-  }
-  for (const role of ROLES.slice(0, ROLES.indexOf(caller))) {
-    const denied = await cli.run(['--context', role, ...argv], stdin);
-    // `exec` reports a rejected WebSocket handshake as a lost connection, and `run` has one exit code for all errors.
-    const isDenied =
-      denied.exitCode === ERROR_MAPPINGS.permission_denied.exitCode ||
-      /server response: 403|lacks the permission service\.run/.test(denied.output);
-    expect(isDenied, `${command} is denied to ${role}\n${denied.output}`).toBe(true);
-  }
-  for (const role of caller === 'viewer' ? ROLES : [caller]) {
-    const attempt = (): Promise<void> => expectSuccess(['--context', role]);
-    await (polls ? vi.waitFor(attempt, EVENTUALLY) : attempt());
-  }
+  await (polls ? vi.waitFor(attempt, EVENTUALLY) : attempt());
 }

@@ -8,8 +8,6 @@ interface StepOptions {
   readonly polls?: boolean;
   /** h2 does not respond during the step, so an operation that involves it stays in progress. */
   readonly freezesWorker?: boolean;
-  /** Releases without this command do not have the feature. */
-  readonly requires?: string;
 }
 
 /**

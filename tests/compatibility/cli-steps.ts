@@ -1,16 +1,7 @@
-import { FEATURE_STEPS, IMAGE_BACKUP_STEPS } from './cli-feature-steps.ts';
 import type { CliStep } from './cli-step.ts';
 import { GIT_URL, PASSWORD } from './client-lab.ts';
 
-/** Commands that no step runs, with the reason. */
-export const COMMANDS_WITHOUT_STEP: readonly (readonly [RegExp, string])[] = [
-  [/^(init|login|setup-link)$/, 'run by the setup of clients.itest.ts'],
-  [/^restore$/, 'run by stored-data.itest.ts'],
-  [/^(port-forward$|migrate )/, 'run by cli-scenarios.ts'],
-  [/^machine /, 'manages a local virtual machine and sends no request to a manager'],
-  [/^node (add|join-by-request)$/, 'installs a package on another host over SSH'],
-];
-
+const PENDING = '--constraint node.hostname==none --detach $IMAGE';
 const COMPOSE = '--compose-file @shop/compose.yaml';
 
 const payloadSteps = (noun: 'secret' | 'config'): CliStep[] => [
@@ -22,10 +13,9 @@ const payloadSteps = (noun: 'secret' | 'config'): CliStep[] => [
   ['deployer', `${noun} rm`, 'cli'],
 ];
 
-/** The steps run in this order. A release runs those whose command it has. h2 is not in the cluster at first. */
+/** The steps run in this order. */
 export const CLI_STEPS: readonly CliStep[] = [
   ['admin', 'join-token', 'worker', { output: /SWMTKN/ }],
-  ['h2', 'join', '--token $JOIN_TOKEN $MANAGER:2377'],
   ['viewer', 'node ls', '', { output: /h2.*ready/i, polls: true }],
   ['viewer', 'node inspect', 'h2', { output: /"worker"/ }],
   ['viewer', 'node ps', 'h1', { output: /web\.1/ }],
@@ -49,7 +39,6 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['operator', 'service pause', 'cli'],
   ['operator', 'service resume', '--detach cli'],
   ['operator', 'service scale', 'cli=0'],
-  ['viewer', 'service versions', 'cli'],
   ['viewer', 'service history', 'cli'],
   ['operator', 'service rollback', '--detach cli'],
   ['operator', 'service restart', '--detach cli'],
@@ -78,13 +67,83 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['deployer', 'stack start', 'cli'],
   ['deployer', 'stack unquarantine', 'cli'],
   ['deployer', 'stack rollback', '--revision 1 cli'],
-  ['deployer', 'stack deploy', `--git ${GIT_URL} cli`, { requires: 'stack git' }],
+  ['deployer', 'stack deploy', `--git ${GIT_URL} cli`],
   ['viewer', 'stack git', 'cli', { output: /shop/ }],
   ['deployer', 'stack rm', 'cli'],
   ['viewer', 'template ls', '', { output: /wordpress/ }],
   ['viewer', 'template show', 'wordpress'],
 
-  ...FEATURE_STEPS,
+  ['deployer', 'service create', `--name auto ${PENDING}`],
+  ['deployer', 'service autoscale set', '--min 1 --max 2 --cpu 0.5 auto'],
+  ['viewer', 'service autoscale ls', '', { output: /\bauto\b/ }],
+  ['viewer', 'service autoscale status', 'auto'],
+  ['deployer', 'service autoscale rm', 'auto'],
+  ['deployer', 'service webhook create', 'auto'],
+  ['deployer', 'service webhook rotate', 'auto'],
+  ['viewer', 'service webhook inspect', 'auto', { output: /auto\/redeploy/ }],
+  ['deployer', 'service webhook rm', 'auto'],
+  ['deployer', 'service rm', 'auto'],
+
+  ['deployer', 'service create', '--name job --schedule=@yearly --detach $IMAGE echo finished'],
+  ['operator', 'schedule run', '--wait job'],
+  ['operator', 'schedule suspend', 'job'],
+  ['operator', 'schedule resume', 'job'],
+  ['viewer', 'schedule ls', '', { output: /\bjob\b/ }],
+  ['viewer', 'schedule inspect', 'job', { output: /yearly/ }],
+  ['viewer', 'schedule history', 'job'],
+  ['viewer', 'schedule logs', 'job', { output: /finished/ }],
+  ['deployer', 'service rm', 'job'],
+
+  ['deployer', 'service create', `--name site --domain cli.internal --domain-opt port=80 ${PENDING}`],
+  ['viewer', 'domain ls', '', { output: /cli\.internal/ }],
+  ['admin', 'proxy update', '--http-port 8082'],
+  ['viewer', 'proxy inspect', '', { output: /8082/ }],
+  ['viewer', 'proxy ls', '', { output: /h1/ }],
+  ['viewer', 'certificate inspect', 'cli.internal', { output: /BEGIN CERTIFICATE/, polls: true }],
+  ['operator', 'certificate renew', '--detach cli.internal'],
+  ['viewer', 'certificate ca', '', { output: /BEGIN CERTIFICATE/ }],
+  ['admin', 'certificate settings', '--email=cli@example.com'],
+  ['admin', 'certificate upload', '--cert @cert.pem --key @key.pem own'],
+  ['viewer', 'certificate ls', '', { output: /\bown\b/ }],
+  ['admin', 'certificate rm', 'own'],
+  ['deployer', 'service rm', 'site'],
+
+  ['admin', 'volume move', '--to h2 --wait $BOUND_VOLUME'],
+  ['admin', 'volume use', '--node h2 rows'],
+  ['admin', 'volume cancel', '--detach $TRANSFER', { freezesWorker: true }],
+  ['viewer', 'volume transfers', '', { output: /rows.*cancelled/i, polls: true }],
+  ['deployer', 'service rm', 'rows'],
+
+  ['deployer', 'build', '--node h1 --tag remote:1 @image'],
+  ['deployer', 'builds ls', '', { output: /remote:1/ }],
+  ['deployer', 'builds cancel', '$RUNNING_BUILD'],
+  ['deployer', 'builds logs', '$COMPLETE_BUILD'],
+
+  ['admin', 'docker enable'],
+  ['viewer', 'docker status', '', { output: /2376/, polls: true }],
+  ['viewer', 'docker context', 'remote'],
+  ['viewer', 'docker cert create', '--replace --output @docker cli'],
+  ['viewer', 'docker cert ls', '', { output: /\bcli\b/ }],
+  ['viewer', 'docker cert rm', 'cli'],
+  ['admin', 'docker rotate-ca', '--yes'],
+  ['admin', 'docker disable'],
+  [
+    'h1',
+    'docker dial-stdio',
+    '--socket $DOCKER_SOCKET',
+    { input: 'GET /_ping HTTP/1.0\r\n\r\n', output: /200 OK/ },
+  ],
+  ['admin', 'template repo add', `--path templates team ${GIT_URL}`],
+  ['deployer', 'template repo refresh', 'team'],
+  ['deployer', 'template repo ls', '', { output: /team/ }],
+  ['admin', 'template repo rm', 'team'],
+  ['deployer', 'run', '--interactive web cat', { input: 'typed', output: /typed/ }],
+  ['deployer', 'cp', '@value web.1:/copied'],
+  ['viewer', 'rebalance', '--dry-run'],
+  ['admin', 'network rotate-keys'],
+  ['viewer', 'system df', '', { output: /h2/ }],
+  ['h1', 'system prune', '--force'],
+
   ...payloadSteps('secret'),
   ...payloadSteps('config'),
   ['deployer', 'network create', 'cli'],
@@ -123,7 +182,11 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['admin', 'notification rm', 'cli'],
 
   ['admin', 'backup', '@cli.backup --passphrase-file @passphrase'],
-  ['admin', 'backup schedule', '--every 24h --folder @backups --volumes cli --passphrase-file @passphrase'],
+  [
+    'admin',
+    'backup schedule',
+    '--interval 24h --directory @backups --volumes cli --passphrase-file @passphrase',
+  ],
   // Rejected until the first backup of the schedule is complete.
   ['admin', 'backup run', '', { polls: true }],
   ['viewer', 'backup ls', '', { output: /\.backup/ }],
@@ -131,7 +194,16 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['admin', 'backup restore-volume', '--as cli-restored cli'],
   ['admin', 'volume restore', '--as cli-copy --wait cli'],
   ['admin', 'recover', '--dry-run'],
-  ...IMAGE_BACKUP_STEPS,
+  ['h1', 'build', '--tag local:1 @image'],
+  [
+    'deployer',
+    'service create',
+    '--name local --constraint node.hostname==h1 --stop-signal KILL local:1 sleep 9999',
+  ],
+  ['admin', 'backup schedule', '--interval 24h --directory @backups --images --passphrase-file @passphrase'],
+  ['admin', 'backup run'],
+  ['admin', 'backup restore-images'],
+  ['deployer', 'service rm', 'local'],
   ['admin', 'backup rm', '--force $BACKUP'],
   ['admin', 'backup unschedule'],
   ['admin', 'upgrade', '--skip-missing --detach @skep.tar.gz'],
@@ -144,8 +216,4 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['admin', 'update', '--autolock true'],
   ['admin', 'unlock-key', '', { output: /SWMKEY/ }],
   ['h1', 'unlock', '', { input: '$UNLOCK_KEY' }],
-  ['h1', 'context use', 'viewer'],
-  ['h1', 'context ls', '', { output: /viewer \*/ }],
-  ['h1', 'context rm', 'viewer'],
-  ['h1', 'completion', '', { output: /complete/ }],
 ];

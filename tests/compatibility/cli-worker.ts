@@ -2,10 +2,9 @@
 // Starting the CLI costs far more CPU time than most of its commands.
 import { on } from 'node:events';
 
-export interface WorkerResult {
+export interface CliResult {
   readonly exitCode: number;
-  /** The code of the SwarmError that the command threw. */
-  readonly errorCode?: string | undefined;
+  /** Standard output and standard error. */
   readonly output: string;
 }
 
@@ -25,14 +24,14 @@ function capture(chunk: string | Uint8Array, ...rest: unknown[]): boolean {
 process.stdout.write = capture;
 process.stderr.write = capture;
 
-async function runCommand(argv: readonly string[]): Promise<WorkerResult> {
+async function runCommand(argv: readonly string[]): Promise<CliResult> {
   output = '';
   process.exitCode = 0;
   try {
     await createProgram().parseAsync(argv, { from: 'user' });
     return { exitCode: process.exitCode, output };
   } catch (error) {
-    return { exitCode: 1, errorCode: (error as { code?: string }).code, output: output + String(error) };
+    return { exitCode: 1, output: output + String(error) };
   }
 }
 

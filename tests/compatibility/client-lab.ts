@@ -11,19 +11,17 @@ import { vi } from 'vitest';
 import type { HttpRequest, HttpResponse, ResponseOf } from '@skep/contract';
 import { present } from '@skep/kernel';
 import { must, mustCall, waitUntil, type Host } from '@skep/lab';
-import type { ServiceSpec } from '@skep/model';
 
 import type { LabFixture } from '../integration/lab-fixture.ts';
 import { EVENTUALLY, get } from './sample-cluster.ts';
 import { writeUpgradePackage } from './upgrade-package.ts';
 
-/** Roles in ascending order: each has the permissions of the one before. */
 export const ROLES = ['viewer', 'operator', 'deployer', 'admin'] as const;
 export const PASSWORD = 'correct horse battery';
 /** An HTTP server on the loopback interface of h1. */
 const HTTP_ADDRESS = '127.0.0.1:8099';
 export const GIT_URL = `http://${HTTP_ADDRESS}/cgi-bin/git/shop`;
-export const WEBHOOK_URL = `http://${HTTP_ADDRESS}/cgi-bin/webhook`;
+const WEBHOOK_URL = `http://${HTTP_ADDRESS}/cgi-bin/webhook`;
 
 export interface LabResponse extends HttpResponse {
   readonly cookie: string | undefined;
@@ -54,15 +52,6 @@ export class ClientLab {
     return `services:\n  idle:\n    image: ${this.fixture.image}\n    deploy: {replicas: 0}\n`;
   }
 
-  /** One replica that no node accepts. */
-  get pendingSpec(): Pick<ServiceSpec, 'task' | 'mode'> {
-    const task = {
-      container: { image: this.fixture.image },
-      placement: { constraints: ['node.hostname==none'] },
-    };
-    return { task, mode: { type: 'replicated', replicas: 1 } };
-  }
-
   /** Starts a service on h1, without a constraint that would keep it there. */
   async startOnManager(name: string, flags: string): Promise<void> {
     const { fixture } = this;
@@ -84,8 +73,8 @@ export class ClientLab {
   }
 
   /** The body of a build with one instruction and an empty context. */
-  buildRequest(instruction: string, tags: readonly string[] = []): Buffer {
-    const options = { tags, dockerfileText: `FROM ${this.fixture.image}\n${instruction}\n` };
+  buildRequest(instruction: string): Buffer {
+    const options = { tags: [], dockerfileText: `FROM ${this.fixture.image}\n${instruction}\n` };
     return Buffer.concat([Buffer.from(`${JSON.stringify(options)}\n`), Buffer.alloc(1024)]);
   }
 
@@ -109,11 +98,11 @@ export class ClientLab {
   async start(): Promise<void> {
     await this.#writeFiles();
     await must(this.manager.enter(['busybox', 'httpd', '-p', HTTP_ADDRESS, '-h', this.file('')]));
-    // As in an upgraded cluster, deployers may use the git server on the loopback, and viewers read configs.
+    // Deployers use the git server on the loopback interface.
     await mustCall(this.manager.paths.apiSocket, {
       method: 'PATCH',
       path: '/api/v1/cluster',
-      body: { restrictLoopback: false, maskSensitiveValues: false },
+      body: { restrictLoopback: false },
     });
     this.#ca = ((await get(this.manager, '/api/v1/cluster')) as ResponseOf<'getCluster'>).ca.certificatePem;
     // This process is outside the lab's network, and every caller on the manager's own socket is an administrator.
@@ -140,12 +129,7 @@ export class ClientLab {
     return connectTls({ socket, ca: this.#ca, host: this.manager.paths.address });
   }
 
-  send({
-    method,
-    path,
-    headers,
-    body,
-  }: Omit<HttpRequest, 'body'> & { readonly body?: string | Buffer }): Promise<LabResponse> {
+  send({ method, path, headers, body }: HttpRequest): Promise<LabResponse> {
     return new Promise((resolve, reject) => {
       const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) };
       const options = { method, headers: { ...headers, ...length }, agent: this.#agent };
@@ -168,8 +152,6 @@ export class ClientLab {
       'cgi-bin/git': `#!/bin/sh\nGIT_PROJECT_ROOT=${this.file('')} GIT_HTTP_EXPORT_ALL=1 exec git http-backend\n`,
       'cgi-bin/webhook': `#!/bin/sh\nhead -c "$CONTENT_LENGTH" >/dev/null\nprintf 'Status: 200 OK\\r\\n\\r\\nok'\n`,
       'shop/compose.yaml': this.composeText,
-      'shop/built.yaml': 'services:\n  idle:\n    build: .\n    deploy: {replicas: 0}\n',
-      'shop/Dockerfile': `FROM ${this.fixture.image}\nLABEL from=git\n`,
       'shop/templates/idle.yaml': this.composeText,
       'image/Dockerfile': `FROM ${this.fixture.image}\nLABEL built=yes\n`,
       'webhook-url': WEBHOOK_URL,

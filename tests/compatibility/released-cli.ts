@@ -3,41 +3,15 @@ import { fileURLToPath } from 'node:url';
 
 import { expect } from 'vitest';
 
-import { ERROR_CODES, ERROR_MAPPINGS } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
 import { run } from '@skep/lab';
 
-import type { WorkerResult } from './cli-worker.ts';
+import type { CliResult } from './cli-worker.ts';
 import type { ClientLab } from './client-lab.ts';
 import type { ReleaseBuild } from './release-build.ts';
-import { loadReleased } from './released-contract.ts';
 
 const WORKER = fileURLToPath(new URL('cli-worker.ts', import.meta.url));
 const USES_WORKER = testSize({ gate: true, soak: false });
-
-export interface CliResult {
-  readonly exitCode: number;
-  /** Standard output and standard error. */
-  readonly output: string;
-}
-
-interface Command {
-  readonly commands: readonly Command[];
-  readonly registeredArguments: readonly unknown[];
-  name(): string;
-}
-
-/** Returns every runnable command of a released CLI, such as `service create`. */
-export function listCommands(build: ReleaseBuild): string[] {
-  const { createProgram } = loadReleased(build.cliProgram) as { createProgram: () => Command };
-  const commandsBelow = (parent: Command, prefix: string): string[] =>
-    parent.commands.flatMap((command) => {
-      const path = prefix + command.name();
-      const isGroup = command.commands.length > 0 && command.registeredArguments.length === 0;
-      return [...(isGroup ? [] : [path]), ...commandsBelow(command, `${path} `)];
-    });
-  return commandsBelow(createProgram(), '');
-}
 
 /** Runs a released CLI in the client's network namespace. */
 export class ReleasedCli {
@@ -53,9 +27,7 @@ export class ReleasedCli {
   /** A command with `input` gets its own process. In the gate, the others share one. */
   async run(argv: readonly string[], input?: string): Promise<CliResult> {
     if (USES_WORKER && input === undefined) {
-      const { exitCode, errorCode, output } = await this.#runInWorker(argv);
-      const code = ERROR_CODES.find((known) => known === errorCode);
-      return { exitCode: code === undefined ? exitCode : ERROR_MAPPINGS[code].exitCode, output };
+      return this.#runInWorker(argv);
     }
     const options = { env: this.#environment(), input: input ?? '', timeoutMs: 120_000 };
     const { exitCode, stdout, stderr } = await run(this.#node(this.#build.cli, ...argv), options);
@@ -69,17 +41,11 @@ export class ReleasedCli {
     return output.trim();
   }
 
-  /** Starts a command that runs until the caller kills it. */
-  start(argv: readonly string[]): ChildProcess {
-    const [program = '', ...args] = this.#node(this.#build.cli, ...argv);
-    return spawn(program, args, { env: this.#environment(), stdio: ['ignore', 'ignore', 'inherit'] });
-  }
-
   stop(): void {
     this.#worker?.kill();
   }
 
-  #runInWorker(argv: readonly string[]): Promise<WorkerResult> {
+  #runInWorker(argv: readonly string[]): Promise<CliResult> {
     const [program = '', ...args] = this.#node(WORKER, this.#build.cliProgram);
     const worker = (this.#worker ??= spawn(program, args, {
       env: this.#environment(),
@@ -92,7 +58,7 @@ export class ReleasedCli {
       };
       worker.once('exit', onExit).once('message', (result) => {
         worker.off('exit', onExit);
-        resolve(result as WorkerResult);
+        resolve(result as CliResult);
       });
       worker.send(argv);
     });

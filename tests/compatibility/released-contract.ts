@@ -10,26 +10,21 @@ import type { ReleaseBuild } from './release-build.ts';
 /** The exports of a release's `@skep/contract` that the tests use. The current types stand in for the released ones. */
 export interface ReleasedContract {
   readonly ENDPOINTS: Readonly<Record<string, Endpoint>>;
-  readonly PERMISSIONS: readonly string[];
   readonly ROLE_PERMISSIONS: Readonly<Record<UserRole, readonly string[]>>;
-  /** Absent in 0.1.0, which has the state, log and exec sockets. */
-  readonly SOCKETS?: Readonly<Record<string, { readonly path: string; readonly access: string }>>;
-  readonly STREAM_PATH: string;
+  readonly SOCKETS: Readonly<Record<string, { readonly path: string; readonly access: string }>>;
   readonly STREAM_SUBPROTOCOL: string;
   readonly STREAM_TOPICS: readonly string[];
-  readonly LOGS_PATH: string;
   readonly StreamClientFrame: z.ZodType;
   readonly LogsClientFrame: z.ZodType;
   readonly ExecClientFrame: z.ZodType;
-  /** Since 0.3.0. */
-  readonly RunStartFrame?: z.ZodType;
-  readonly PortForwardStartFrame?: z.ZodType;
+  readonly RunStartFrame: z.ZodType;
+  readonly PortForwardStartFrame: z.ZodType;
   readonly Problem: z.ZodType;
-  readonly createClient: (transport: Transport, headers?: Readonly<Record<string, string>>) => Client;
+  readonly createClient: (transport: Transport, headers: Readonly<Record<string, string>>) => Client;
 }
 
 /** Loads a module of a release with Node itself, which is faster than the test runner's loader. */
-export const loadReleased: (path: string) => unknown = createRequire(import.meta.url);
+const loadReleased: (path: string) => unknown = createRequire(import.meta.url);
 
 export function loadContract(build: ReleaseBuild): ReleasedContract {
   return loadReleased(build.contract) as ReleasedContract;

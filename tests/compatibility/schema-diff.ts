@@ -1,7 +1,5 @@
 import { z } from 'zod';
 
-import { releasedNameOf } from '@skep/contract';
-
 type Schema = z.core.JSONSchema.JSONSchema;
 
 export interface DiffOptions {
@@ -14,29 +12,11 @@ const UPPER_BOUNDS = ['maximum', 'exclusiveMaximum', 'maxLength', 'maxItems'] as
 
 /**
  * Finds the places where `sender` allows a value that `receiver` rejects, as `path: keyword`. Patterns are compared as
- * text, and renamed fields under their released names. Refinements have no JSON Schema form and are not compared.
+ * text. Refinements have no JSON Schema form and are not compared.
  */
 export function findRejected(sender: z.ZodType, receiver: z.ZodType, { io }: DiffOptions): string[] {
-  const toSchema = (type: z.ZodType): Schema =>
-    z.toJSONSchema(type, { io, unrepresentable: 'any', override: useReleasedNames });
+  const toSchema = (type: z.ZodType): Schema => z.toJSONSchema(type, { io, unrepresentable: 'any' });
   return [...new Set(compare(toSchema(sender), toSchema(receiver), '', io === 'input'))];
-}
-
-function useReleasedNames({
-  zodSchema,
-  jsonSchema,
-}: {
-  readonly zodSchema: z.core.$ZodType;
-  readonly jsonSchema: Schema;
-}): void {
-  if (!(zodSchema instanceof z.ZodObject)) {
-    return;
-  }
-  const shape = new Map(Object.entries<z.ZodType>(zodSchema.shape));
-  const nameOf = (key: string): string => releasedNameOf(shape.get(key) ?? z.never()) ?? key;
-  const properties = Object.entries(jsonSchema.properties ?? {});
-  jsonSchema.properties = Object.fromEntries(properties.map(([key, value]) => [nameOf(key), value]));
-  jsonSchema.required = (jsonSchema.required ?? []).map(nameOf);
 }
 
 function compare(sent: Schema, accepted: Schema, path: string, isStrict: boolean): string[] {

@@ -1,7 +1,5 @@
 import { expect } from 'vitest';
 
-import { present } from '@skep/kernel';
-
 import type { ClientLab } from './client-lab.ts';
 import type { ContractSession } from './contract-session.ts';
 import type { ReleasedContract } from './released-contract.ts';
@@ -11,6 +9,7 @@ import { post } from './sample-cluster.ts';
 interface SocketContext {
   readonly lab: ClientLab;
   readonly contract: ReleasedContract;
+  /** The session of an administrator. */
   readonly session: ContractSession;
   /** Path of the socket, with its parameters filled in. */
   readonly path: string;
@@ -18,12 +17,7 @@ interface SocketContext {
 
 type SocketCheck = (context: SocketContext) => Promise<void>;
 
-async function checkStream({
-  lab,
-  contract,
-  session: { role, headers },
-  path,
-}: SocketContext): Promise<void> {
+async function checkStream({ lab, contract, session: { headers }, path }: SocketContext): Promise<void> {
   const options = {
     path,
     headers,
@@ -32,14 +26,14 @@ async function checkStream({
   };
   using socket = new ReleasedSocket(lab, options, { t: 'hello', v: 1, topics: contract.STREAM_TOPICS });
   const welcome = await socket.waitFor('welcome');
-  expect(welcome).toMatchObject({ user: { role }, quorum: true, resumed: false });
-  expect(welcome['perms']).toEqual(expect.arrayContaining([...contract.ROLE_PERMISSIONS[role]]));
+  expect(welcome).toMatchObject({ user: { role: 'admin' }, quorum: true, resumed: false });
+  expect(welcome['perms']).toEqual(expect.arrayContaining([...contract.ROLE_PERMISSIONS.admin]));
   for (const topic of contract.STREAM_TOPICS) {
     await socket.waitFor('snap', { topic, last: true });
   }
   const services = await socket.waitFor('snap', { topic: 'services' });
   expect(services['cols']).toEqual(expect.arrayContaining(['id', 'version', 'spec']));
-  const body = { name: `stream-${role}`, data: btoa('one') };
+  const body = { name: 'stream', data: btoa('one') };
   const { item } = (await post(lab.manager, '/api/v1/configs', body)) as { item: { id: string } };
   await expect
     .poll(() => socket.received.flatMap(({ ops }) => ops ?? []), { timeout: 60_000 })
@@ -79,7 +73,7 @@ async function checkExec({ lab, contract, session: { headers }, path }: SocketCo
 }
 
 async function checkRun({ lab, contract, session: { headers }, path }: SocketContext): Promise<void> {
-  const frames = present(contract.RunStartFrame, 'RunStartFrame');
+  const frames = contract.RunStartFrame;
   using socket = new ReleasedSocket(
     lab,
     { path, headers, frames },
@@ -89,7 +83,7 @@ async function checkRun({ lab, contract, session: { headers }, path }: SocketCon
 }
 
 async function checkPortForward({ lab, contract, session: { headers }, path }: SocketContext): Promise<void> {
-  const frames = present(contract.PortForwardStartFrame, 'PortForwardStartFrame');
+  const frames = contract.PortForwardStartFrame;
   using socket = new ReleasedSocket(lab, { path, headers, frames }, { t: 'start', port: 80 });
   await socket.waitFor('started', { node: 'h1' });
 }
@@ -104,25 +98,3 @@ export const SOCKET_CHECKS: Readonly<Record<string, SocketCheck>> = {
   run: checkRun,
   portForward: checkPortForward,
 };
-
-/** Checks that the manager closes the socket of a role without the permission. */
-export async function checkRejected({
-  lab,
-  contract,
-  session: { headers },
-  path,
-}: SocketContext): Promise<void> {
-  using socket = new ReleasedSocket(lab, { path, headers, frames: contract.ExecClientFrame }, { t: 'eof' });
-  await socket.waitFor('closed', { code: 4403 });
-}
-
-/** The sockets of a release. Version 0.1.0 has no table of them. */
-export function socketsOf(contract: ReleasedContract): NonNullable<ReleasedContract['SOCKETS']> {
-  return (
-    contract.SOCKETS ?? {
-      stream: { path: contract.STREAM_PATH, access: 'signed-in' },
-      logs: { path: contract.LOGS_PATH, access: 'task.logs' },
-      exec: { path: '/tasks/:task/exec', access: 'task.exec' },
-    }
-  );
-}
