@@ -2,8 +2,8 @@
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { download, solve } from './conda/micromamba.ts';
 import { architectureOf } from './package/architecture.ts';
-import { download, solve } from './postgres/micromamba.ts';
 
 /** Debian 12 lacks these programs, except rclone, whose version there has no `serve s3`. */
 const VERSIONS: Readonly<Record<string, string>> = {
@@ -27,6 +27,11 @@ const findProgram = (): string | undefined => globSync(join(cache, `${packageNam
 
 if (findProgram() === undefined) {
   const architecture = architectureOf(process.arch);
-  download(solve(`${packageName}==${version}`, architecture, cache), architecture, cache);
+  download(
+    solve(`${packageName}==${version}`, architecture, cache),
+    architecture,
+    cache,
+    "conda-forge's index",
+  );
 }
 console.log(findProgram());

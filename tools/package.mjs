@@ -1,5 +1,5 @@
-// npm run package: builds the installable packages into packages/. It needs no root. It downloads PostgreSQL with
-// micromamba once, and the npm packages and Debian's tini if they are for another architecture.
+// npm run package: builds the installable packages into packages/. It needs no root. It downloads Node and PostgreSQL
+// with micromamba once, and the npm packages and Debian's tini if they are for another architecture.
 import {
   chmodSync,
   copyFileSync,
@@ -18,22 +18,23 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 
 import { fetchTini } from '../docker-dev/clients/debian-clients.ts';
 import { bundle } from './bundle.mjs';
+import { readLock } from './conda/lock.ts';
+import { stagePinnedBuild } from './conda/pinned-build.ts';
+import { NODE, POSTGRES } from './conda/programs.ts';
 import { addToAptRepository, openAptRepository } from './package/apt-repository.ts';
 import { hasProgram, output } from './package/command.ts';
 import { conffiles, controlFile, md5Line } from './package/debian-control.ts';
 import { dependenciesOf, licenseText, packageFolders } from './package/licenses.ts';
-import { findNode, findPackage, lockedPackages } from './package/locked-packages.ts';
+import { findPackage, lockedPackages } from './package/locked-packages.ts';
 import { manualPage } from './package/manual-page.ts';
 import { nativePackages } from './package/native-files.ts';
 import { npmManifest } from './package/npm-manifest.ts';
 import { MACHINE, USAGE, readOptions } from './package/options.mjs';
-import { condaComponent, debianComponent, nodeComponent, npmComponent, sbom } from './package/sbom.ts';
+import { condaComponent, debianComponent, npmComponent, sbom } from './package/sbom.ts';
 import { fillScript, unitNames } from './package/scripts.ts';
 import { shrinkPrograms } from './package/shrink-programs.ts';
 import { filesBelow, megabytes, sizeLines } from './package/staged-files.ts';
 import { checkVersion, debianVersion, packageVersion } from './package/version.ts';
-import { readLock } from './postgres/lock.ts';
-import { stagePinnedBuild } from './postgres/pinned-build.ts';
 import { CHILD_ENV, ROOT, build, installPackages, reportSetupErrors } from './prepare.mjs';
 import { SetupError, installMissing } from './prerequisites.mjs';
 
@@ -183,10 +184,8 @@ function describePackage(folder) {
 /** Stages PostgreSQL and Node in `root`, and the native npm packages in `modules`. Returns the SBOM components. */
 function stageBinaries(root, modules, architecture, cache) {
   try {
-    stagePinnedBuild(join(root, 'postgres'), architecture);
-    const node = findNode(ROOT, architecture, cache);
-    copy(join(node.folder, 'bin/node'), join(root, 'bin/node'));
-    copy(join(node.folder, 'LICENSE'), join(root, 'bin/LICENSE'));
+    stagePinnedBuild(POSTGRES, join(root, 'postgres', POSTGRES.major), architecture);
+    stagePinnedBuild(NODE, root, architecture);
     shrinkPrograms(root, architecture, cache, log);
     const native = nativePackages(architecture);
     for (const { name, needs } of native) {
@@ -196,8 +195,9 @@ function stageBinaries(root, modules, architecture, cache) {
       }
     }
     return [
-      ...readLock(architecture).map((one) => condaComponent(one, architecture)),
-      nodeComponent(describePackage(node.folder).version, node.checksum),
+      ...[POSTGRES, NODE]
+        .flatMap((one) => readLock(one, architecture))
+        .map((one) => condaComponent(one, architecture)),
       ...native.map(({ name }) => npmComponent(describePackage(join(modules, name)))),
     ];
   } catch (error) {

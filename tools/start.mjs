@@ -3,9 +3,24 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 
-import { CHILD_ENV, NODE, ROOT, prepare, reportSetupErrors } from './prepare.mjs';
+import { CHILD_ENV, NODE, ROOT, prepare, reportSetupErrors, runQuietly } from './prepare.mjs';
 
 const log = (line) => process.stdout.write(`  ${line}\n`);
+
+/** Returns the Node of the packages, or else the one that npm has installed. */
+async function chooseNode() {
+  try {
+    const output = await runQuietly([NODE, join(ROOT, 'tools/conda/provide-node.ts')], {
+      what: 'the download',
+    });
+    return output.trim().split('\n').at(-1);
+  } catch (error) {
+    log(
+      `using a third-party build of Node instead of conda-forge's, because ${error.message.replaceAll('\n', ' ')}`,
+    );
+    return NODE;
+  }
+}
 
 await reportSetupErrors(async () => {
   process.stdout.write('Skep\n');
@@ -15,7 +30,7 @@ await reportSetupErrors(async () => {
     join(ROOT, 'docker-dev/start/main.ts'),
     ...process.argv.slice(2),
   ];
-  const child = spawn(NODE, argv, { env: CHILD_ENV, stdio: 'inherit' });
+  const child = spawn(await chooseNode(), argv, { env: CHILD_ENV, stdio: 'inherit' });
   // Ctrl-C in a terminal also reaches the child. SIGTERM must be forwarded.
   process.on('SIGINT', () => undefined);
   process.on('SIGTERM', () => child.kill('SIGTERM'));

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, realpathSync } from 'node:fs';
+import { dirname, normalize } from 'node:path';
 
 import { buildImage, type BuiltImage, type ImageFile } from '@skep/oci/testing';
 
@@ -25,11 +26,17 @@ process.on('SIGTERM', () => server.close(() => process.exit(0)));
 
 /** Lists the shared libraries of the Node binary, with the paths at which the loader expects them. */
 function nodeLibraries(): { readonly path: string; readonly source: string }[] {
+  // A build with its own libraries finds them relative to the binary, which is /usr/bin/node in the image.
+  const own = `${dirname(dirname(process.execPath))}/lib/`;
+  const inImage = (path: string): string =>
+    path.startsWith(own) ? `/usr/lib/${path.slice(own.length)}` : path;
   return execFileSync('ldd', [process.execPath], { encoding: 'utf8' })
     .split('\n')
     .flatMap((line) => {
       const path = /(?:=> )?(\/\S+) \(0x/.exec(line)?.[1];
-      return path === undefined ? [] : [{ path: path.slice(1), source: realpathSync(path) }];
+      return path === undefined
+        ? []
+        : [{ path: inImage(normalize(path)).slice(1), source: realpathSync(path) }];
     });
 }
 

@@ -15,7 +15,7 @@ import {
   symlinkSync,
   type Stats,
 } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 
 /** A built Skep: a directory laid out like the checkout, and the Node binary that runs it. */
 export interface Program {
@@ -66,8 +66,19 @@ export function copyProgram(source: Program, destination: string): Program {
     copyReadable(join(source.root, path), join(partial, path));
   }
   copyReadable(source.node, join(partial, NODE));
+  for (const library of librariesOf(source.node)) {
+    copyReadable(library, join(partial, 'lib', basename(library)));
+  }
   renameSync(partial, destination);
   return programAt(destination);
+}
+
+/** Returns the libraries of the pinned conda-forge build, which are next to its `bin`. Other builds have none there. */
+function librariesOf(node: string): string[] {
+  const folder = join(dirname(dirname(node)), 'lib');
+  const names = existsSync(folder) ? readdirSync(folder) : [];
+  const isOwn = names.some((name) => name.startsWith('libnode.so'));
+  return isOwn ? names.filter((name) => /\.so\.[\d.]+$/.test(name)).map((name) => join(folder, name)) : [];
 }
 
 const programAt = (root: string): Program => ({ root, node: join(root, NODE) });

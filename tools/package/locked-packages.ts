@@ -2,12 +2,9 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import type { Architecture } from './architecture.ts';
-import { assertPinned, sha256 } from './checksums.ts';
+import { assertPinned } from './checksums.ts';
 import { output } from './command.ts';
 import type { LockedPackage } from './licenses.ts';
-
-const NODE_PINS = 'packaging/pins/node.sha256';
 
 type Lock = Readonly<Record<string, LockedPackage | undefined>>;
 
@@ -32,23 +29,4 @@ export function findPackage(root: string, name: string, cache: string): string {
   assertPinned(`${name}@${version}`, actual, integrity, 'package-lock.json');
   output(['tar', '-xzf', archive, '-C', folder, '--strip-components=1']);
   return folder;
-}
-
-/**
- * Returns the directory of the Node distribution, and the SHA-256 of its binary.
- * @throws Error if the binary is not the pinned one.
- */
-export function findNode(
-  root: string,
-  { npm }: Architecture,
-  cache: string,
-): { readonly folder: string; readonly checksum: string } {
-  const binary = `node-linux-${npm}/bin/node`;
-  const folder = findPackage(root, `node-linux-${npm}`, cache);
-  const checksum = sha256(readFileSync(join(folder, 'bin/node')));
-  const pin = readFileSync(join(root, NODE_PINS), 'utf8')
-    .split('\n')
-    .find((line) => line.endsWith(`  ${binary}`));
-  assertPinned(binary, checksum, pin?.split(' ')[0], NODE_PINS);
-  return { folder, checksum };
 }

@@ -1,4 +1,4 @@
-import type { CondaPackage } from '../postgres/lock.ts';
+import type { CondaPackage } from '../conda/lock.ts';
 import type { Architecture } from './architecture.ts';
 
 /** Third-party software in the packages. */
@@ -26,6 +26,13 @@ type Described = Pick<Component, 'name' | 'version' | 'license'>;
 
 const SPDX_EXPRESSION = /^\(?[\w.+-]+(?: (?:AND|OR|WITH) [\w.+-]+)*\)?$/;
 
+/** Few advisory databases know conda packages. The others find these by their CPE vendor and product. */
+const CPE_PRODUCTS: Readonly<Record<string, string>> = {
+  nodejs: 'nodejs:node.js',
+  openssl: 'openssl:openssl',
+  postgresql: 'postgresql:postgresql',
+};
+
 const purlOf = (type: string, name: string, version: string): string =>
   `pkg:${type}/${name.replace('@', '%40')}@${encodeURIComponent(version)}`;
 
@@ -42,15 +49,9 @@ export const debianComponent = (one: Described, { debian }: Architecture): Compo
 export const condaComponent = (one: CondaPackage, { conda }: Architecture): Component => ({
   ...one,
   purl: `${purlOf('conda', one.name, one.version)}?build=${one.build}&channel=conda-forge&subdir=${conda}`,
-});
-
-export const nodeComponent = (version: string, sha256: string): Component => ({
-  name: 'node',
-  version,
-  license: 'MIT',
-  purl: purlOf('generic', 'node', version),
-  cpe: `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*`,
-  sha256,
+  ...(one.name in CPE_PRODUCTS
+    ? { cpe: `cpe:2.3:a:${CPE_PRODUCTS[one.name] ?? ''}:${one.version}:*:*:*:*:*:*:*` }
+    : {}),
 });
 
 /** Returns the software bill of materials as CycloneDX JSON. It has no serial number, which would differ in each build. */

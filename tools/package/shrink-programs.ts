@@ -19,16 +19,15 @@ export function shrinkPrograms(
       ? ['', 'binutils']
       : [`${triplet}-`, `binutils-${triplet.replace('_', '-')}`];
   if (!hasProgram(`${prefix}strip`)) {
-    log(
-      `  Node and PostgreSQL are 75 MB larger because ${prefix}strip is not installed (Debian package ${from})`,
-    );
+    log(`  Node and PostgreSQL are larger because ${prefix}strip is not installed (Debian package ${from})`);
     return;
   }
   const programs = filesBelow(root)
-    .filter(({ path }) => /^bin\/node$|^postgres\/\d+\/(?:bin|lib)\//.test(path))
+    .filter(({ path }) => /^bin\/node$|^lib\/|^postgres\/\d+\/(?:bin|lib)\//.test(path))
     .map(({ path }) => join(root, path));
   output([`${prefix}strip`, ...programs]);
-  for (const library of programs.filter((path) => /\/libicudata\.so\.\d+$/.test(path))) {
+  // Node needs the locales of its own copy.
+  for (const library of programs.filter((path) => /\/postgres\/\d+\/lib\/libicudata\.so\.\d+$/.test(path))) {
     const name = basename(library);
     mkdirSync(scratch, { recursive: true });
     writeFileSync(join(scratch, 'icu.dat'), trimIcuData(readFileSync(library)));

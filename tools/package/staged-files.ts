@@ -24,6 +24,7 @@ export function filesBelow(folder: string, prefix = ''): StagedFile[] {
 /** The components in the size report, by path prefix. */
 const PARTS: readonly (readonly [string, string])[] = [
   ['Node', 'usr/lib/skep/bin/'],
+  ['Node', 'usr/lib/skep/lib/'],
   ['PostgreSQL', 'usr/lib/skep/postgres/'],
   ['native packages', 'usr/lib/skep/node_modules/'],
   ['manager', 'usr/lib/skep/apps/manager/'],

@@ -5,11 +5,12 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { lockPath, readLock } from '../conda/lock.ts';
+import { download } from '../conda/micromamba.ts';
+import { POSTGRES } from '../conda/programs.ts';
 import { architectureOf } from '../package/architecture.ts';
 import { output } from '../package/command.ts';
 import { stageDistributionBuild } from './distribution-build.ts';
-import { readLock } from './lock.ts';
-import { download } from './micromamba.ts';
 
 const NOBODY = 65_534;
 
@@ -41,11 +42,11 @@ test("the distribution's PostgreSQL runs from any path without root or an enviro
 
 test('rejects a conda package that does not have the pinned checksum', () => {
   const architecture = architectureOf('amd64');
-  const changed = readLock(architecture)
+  const changed = readLock(POSTGRES, architecture)
     .filter(({ name }) => name === 'libzlib')
     .map((one) => ({ ...one, sha256: 'other' }));
   expect(() => {
-    download(changed, architecture, folder);
+    download(changed, architecture, folder, lockPath(POSTGRES, architecture));
   }).toThrow('postgres-amd64.json requires other');
   expect(readdirSync(folder)).toEqual([]);
 });

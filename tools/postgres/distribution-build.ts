@@ -2,8 +2,9 @@ import { copyFileSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { isGlibc } from '../conda/needed-files.ts';
+import { POSTGRES_MODULES, POSTGRES_PROGRAMS } from '../conda/programs.ts';
 import { output } from '../package/command.ts';
-import { MODULES, PROGRAMS, isGlibc } from './needed-files.ts';
 
 /** The C library comes from the host. Only JIT compilation and Debian's cluster scripts use the others. */
 const UNUSED_LIBRARIES = /^lib(?:c6|c-|llvm|z3|perl)|-perl$/;
@@ -65,8 +66,8 @@ function download(folder: string, options: readonly string[]): string {
 /** Keeps Debian's layout, in which the programs find their data, and adds launchers in `bin`. */
 function stage(tree: string, root: string, major: string): void {
   const home = `usr/lib/postgresql/${major}`;
-  const programs = PROGRAMS.map((name) => `${home}/bin/${name}`);
-  const modules = MODULES.map((name) => `${home}/lib/${name}`);
+  const programs = POSTGRES_PROGRAMS.map((name) => `${home}/bin/${name}`);
+  const modules = POSTGRES_MODULES.map((name) => `${home}/lib/${name}`);
   mkdirSync(join(root, 'bin'), { recursive: true });
   mkdirSync(join(root, 'lib'));
   output(['cp', '-RL', '--parents', ...programs, ...modules, `usr/share/postgresql/${major}`, root], {
@@ -81,7 +82,7 @@ function stage(tree: string, root: string, major: string): void {
       copyFileSync(path, join(root, 'lib', soname));
     }
   }
-  for (const name of PROGRAMS) {
+  for (const name of POSTGRES_PROGRAMS) {
     const launcher = [
       '#!/bin/sh',
       'root=$(CDPATH= cd -- "${0%/*}/.." && pwd)',

@@ -1,10 +1,4 @@
-/** The programs that the manager runs. */
-export const PROGRAMS: readonly string[] = ['postgres', 'initdb'];
-
-/** The modules that initdb loads. The history database uses no other extension, and no encoding but UTF-8. */
-export const MODULES: readonly string[] = ['plpgsql.so', 'dict_snowball.so'];
-
-const DATA = /^share\/(?:[^/]+|(?:timezonesets|tsearch_data)\/.+|extension\/plpgsql.+)$/;
+import type { CondaProgram } from './programs.ts';
 
 /** The C library always comes from the host. */
 export const isGlibc = (soname: string): boolean =>
@@ -15,20 +9,19 @@ export const isGlibc = (soname: string): boolean =>
  * @throws Error if one of them is missing.
  */
 export function neededFiles(
+  { id, title, binaries, data }: CondaProgram,
   paths: readonly string[],
   librariesOf: (path: string) => readonly string[],
 ): string[] {
-  const needed = new Set([...PROGRAMS.map((name) => `bin/${name}`), ...MODULES.map((name) => `lib/${name}`)]);
+  const needed = new Set(binaries);
   // The loop also visits the paths that it adds.
   for (const path of needed) {
     if (!paths.includes(path)) {
-      throw new Error(
-        `PostgreSQL needs ${path}, but no pinned package contains it: run npm run pin:postgres`,
-      );
+      throw new Error(`${title} needs ${path}, but no pinned package contains it: run npm run pin:${id}`);
     }
     for (const soname of librariesOf(path).filter((name) => !isGlibc(name))) {
       needed.add(`lib/${soname}`);
     }
   }
-  return [...needed, ...paths.filter((path) => DATA.test(path))].toSorted();
+  return [...needed, ...paths.filter((path) => data?.test(path) === true)].toSorted();
 }

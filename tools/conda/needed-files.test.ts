@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { neededFiles } from './needed-files.ts';
+import { POSTGRES } from './programs.ts';
 
 const NEEDED = [
   ...['bin/initdb', 'bin/postgres'],
@@ -15,10 +16,10 @@ const LINKS: Readonly<Record<string, readonly string[]>> = {
 const librariesOf = (path: string): readonly string[] => LINKS[path] ?? [];
 
 test('keeps only the programs, their data and the libraries that they load', () => {
-  expect(neededFiles([...UNUSED, ...NEEDED], librariesOf)).toEqual(NEEDED);
+  expect(neededFiles(POSTGRES, [...UNUSED, ...NEEDED], librariesOf)).toEqual(NEEDED);
 });
 
 test('rejects packages that would load a library of the host', () => {
   const paths = NEEDED.filter((path) => path !== 'lib/libcrypto.so.3');
-  expect(() => neededFiles(paths, librariesOf)).toThrow('needs lib/libcrypto.so.3');
+  expect(() => neededFiles(POSTGRES, paths, librariesOf)).toThrow('needs lib/libcrypto.so.3');
 });

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import type { Architecture } from '../package/architecture.ts';
 import { assertPinned, sha256 } from '../package/checksums.ts';
 import { hasProgram, output } from '../package/command.ts';
-import { lockPath, type CondaPackage } from './lock.ts';
+import type { CondaPackage } from './lock.ts';
 
 /** The oldest glibc that Skep supports. micromamba rejects builds that need a newer one. */
 const GLIBC = '2.28';
@@ -28,9 +28,15 @@ export const unpackedAt = (cache: string, one: CondaPackage): string =>
 
 /**
  * Downloads and unpacks the packages that are not in `cache`. It runs none of their scripts.
+ * @param pinnedBy the origin of the checksums, for the error message
  * @throws Error if an archive does not have its pinned checksum.
  */
-export function download(packages: readonly CondaPackage[], architecture: Architecture, cache: string): void {
+export function download(
+  packages: readonly CondaPackage[],
+  architecture: Architecture,
+  cache: string,
+  pinnedBy: string,
+): void {
   const missing = packages.filter((one) => !existsSync(unpackedAt(cache, one)));
   if (missing.length === 0) {
     return;
@@ -48,7 +54,7 @@ export function download(packages: readonly CondaPackage[], architecture: Archit
       if (found === undefined) {
         throw new Error(`micromamba did not download ${name}: check that it is version 2 or later`);
       }
-      assertPinned(name, sha256(readFileSync(found.archive)), one.sha256, lockPath(architecture));
+      assertPinned(name, sha256(readFileSync(found.archive)), one.sha256, pinnedBy);
       // Another process may have downloaded the same package meanwhile.
       if (!existsSync(unpackedAt(cache, one))) {
         renameSync(found.folder, unpackedAt(cache, one));
