@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 
 import { KERNEL_SUITES } from '@skep/lab/vm-suites';
 
+import { ADVISORY_JOBS } from './advisory-jobs.ts';
 import { isUnitTest, isWithin } from './changed.ts';
 import { isLeftToFullTier } from './first-tier.ts';
 import type { Job } from './job.ts';
@@ -34,6 +35,7 @@ export const STEPS = {
   e2e: 'the console in a browser, against a real cluster',
   chaos: 'a real application under traffic, with random operations and faults',
   releases: 'a real application under traffic, with 50 bad releases',
+  advisories: "known vulnerabilities of the components in the packages' SBOM",
   vm: 'systemd, cgroup v2, AppArmor and reboots in virtual machines',
 } as const;
 
@@ -43,8 +45,19 @@ export function stepsOf(mode: Mode): readonly Step[] {
   const all = Object.keys(STEPS) as Step[];
   const excluded = {
     check: all.filter((step) => !['static', 'unit'].includes(step)),
-    test: ['images', 'engine', 'network', 'host', 'packaging', 'e2e', 'chaos', 'releases', 'vm'],
-    full: ['chaos', 'releases', 'vm'],
+    test: [
+      'images',
+      'engine',
+      'network',
+      'host',
+      'packaging',
+      'e2e',
+      'chaos',
+      'releases',
+      'advisories',
+      'vm',
+    ],
+    full: ['chaos', 'releases', 'advisories', 'vm'],
     soak: ['static'],
   };
   return all.filter((step) => !excluded[mode].includes(step));
@@ -472,6 +485,7 @@ export function planJobs(mode: Mode, files: readonly string[], randomSeed: numbe
     ...simulationJobs(mode, randomSeed),
     ...browserJobs(matching(/\.spec\.ts$/)),
     ...integrationJobs(mode, matching(/\.itest\.ts$/)),
+    ...ADVISORY_JOBS,
     ...virtualMachineJobs(),
   ].filter(({ id, step }) => id === 'generate' || steps.includes(step));
 }
