@@ -54,6 +54,7 @@ const DESTINATIONS = {
   networkmanager: 'usr/lib/NetworkManager/conf.d',
   firewalld: 'usr/lib/firewalld',
 };
+const MAINTAINER_SCRIPTS = ['preinst', 'postinst', 'prerm', 'postrm'];
 const MANUALS = [
   {
     name: 'swarm',
@@ -285,11 +286,11 @@ function buildDeb(tree, { architecture, version, epoch, maintainer, out, quick }
       .map(({ path }) => md5Line(path, readFileSync(join(tree, path))))
       .join(''),
   );
-  for (const name of ['postinst', 'prerm', 'postrm']) {
+  for (const name of MAINTAINER_SCRIPTS) {
     writeFileSync(join(control, name), script(name));
   }
   normalizeModes(control);
-  for (const name of ['postinst', 'prerm', 'postrm']) {
+  for (const name of MAINTAINER_SCRIPTS) {
     chmodSync(join(control, name), 0o755);
   }
   const target = join(out, `skep_${debianVersion(version)}_${architecture.debian}.deb`);

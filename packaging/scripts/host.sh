@@ -27,6 +27,21 @@ units() {
   fi
 }
 
+# Exits if $1 is the installed version, is before 0.4.0, and its swarmd runs. Such managers cannot be mixed with newer ones.
+check_upgrade_from() {
+  case "$1" in
+    0.[0-3].*) ;;
+    *) return 0 ;;
+  esac
+  pgrep --ns $$ --nslist pid -f '^/usr/lib/skep/bin/node .*/usr/lib/skep/agent/dist/swarmd\.mjs' >/dev/null || return 0
+  cat >&2 <<EOF
+skep: cannot upgrade version $1 while swarmd is running: stop Skep on all managers, then stop it on this host and install again; containers keep running
+  Stop it with: systemctl stop skep.socket skep.service skep-manager.service
+  When all managers are upgraded, start it with: systemctl start skep.service
+EOF
+  exit 1
+}
+
 # The manager and its database run as this user.
 make_user() {
   if ! getent passwd skep >/dev/null; then

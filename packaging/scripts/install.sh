@@ -141,6 +141,7 @@ check_host() {
   [ "$(uname -m)" = "@MACHINE@" ] || fail "this package is for @MACHINE@, but this host is $(uname -m)"
   [ -d "$files" ] || fail "run install.sh from the unpacked archive; this copy only supports --uninstall"
   check_programs
+  [ ! -f "$list" ] || check_upgrade_from "$(/usr/bin/swarm --version 2>/dev/null)"
 }
 
 [ "$(id -u)" = 0 ] || fail "must run as root"

@@ -76,6 +76,17 @@ test('the tarball installs with a strict umask, keeps modified settings, and lea
   });
 });
 
+test('the packages replace a version before 0.4.0 only after its swarmd has stopped', async () => {
+  const output = await runScript('from-old-release.sh', LOCK_DEFAULT_CGROUP);
+  for (const kind of ['deb', 'tar']) {
+    expect(output.get(`${kind}Error`)).toBeUndefined();
+    expect(output.get(`${kind}Message`)).toBe(
+      'stop Skep on all managers, then stop it on this host and install again; containers keep running',
+    );
+    expect(output.get(`${kind}Version`)).toBe(VERSION);
+  }
+});
+
 test('the npm package runs a swarm on a clean host', async () => {
   const install = ['npm', 'install', '--global', '--prefix', join(folder, 'npm'), '--no-audit', '--no-fund'];
   await must([...install, '--prefer-offline', artifact('.tgz')]);
