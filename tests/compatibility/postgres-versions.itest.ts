@@ -15,7 +15,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 
 import { must } from '@skep/lab';
 import {
-  CREATE_USAGE_TABLE,
+  usageTable,
   DatabaseFixture,
   POWER_LOSS_CHILD,
   unprivileged,
@@ -35,7 +35,7 @@ const ROWS = [
   String.raw`INSERT INTO audit_entry
     SELECT 'c', 9007199254740993 + n, 0, now(), chr(65 + n % 400) || n, '', 'api', md5(n::text), 'service', NULL,
       E'\\N\t\n\\.\n', 'ok', CASE WHEN n = 1 THEN repeat('é🐝', 100000) END, '' FROM generate_series(1, 3000) n`,
-  CREATE_USAGE_TABLE,
+  usageTable.sql,
   `INSERT INTO usage_hour VALUES ('c', 'node', 'n', now(), '{"cpus": [0.10, 1e30], "none": null}')`,
 ];
 const LATE_ROW = "INSERT INTO projection_cursor VALUES ('late', 1, 0, now())";

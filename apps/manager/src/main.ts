@@ -17,8 +17,9 @@ import type { Logger } from 'pino';
 import { ApiServer } from './api-server.ts';
 import { apiUrl, listenAddress, readConfig, type ManagerConfig } from './core/config.ts';
 import { createLogger } from './core/logger.ts';
+import { historyCipherOf } from './history/cluster-cipher.ts';
 import { Database } from './history/database.ts';
-import { historyEncryptionOf } from './history/encryption-policy.ts';
+import { keepVerifiedTls } from './history/migrations/verified-tls.ts';
 import { Projector } from './history/projector.ts';
 import { RestoredHistory } from './history/restored-history.ts';
 import { StartupServer } from './startup-server.ts';
@@ -41,6 +42,7 @@ async function main(): Promise<void> {
     process.exit(INVARIANT_EXIT_CODE);
   });
   mkdirSync(join(config.runRoot, 'manager'), { recursive: true });
+  const databaseUrl = await keepVerifiedTls(config.databaseUrl, join(config.dataRoot, 'raft'), logger);
   const startupServer = new StartupServer({
     socketPath: config.socketPath,
     raftDir: join(config.dataRoot, 'raft'),
@@ -53,13 +55,13 @@ async function main(): Promise<void> {
   // Not earlier: while it waits for its unlock key or a backup, a signal must end the manager at once and leave no
   // server behind.
   const stopped = Promise.race([once(process, 'SIGTERM'), once(process, 'SIGINT')]);
-  const database = createDatabase(config, logger);
+  const database = createDatabase({ ...config, databaseUrl }, logger);
   const databaseStarted = database.start();
   const projector = new Projector({
     source: controlPlane,
     database,
     clusterId: () => controlPlane.status().clusterId,
-    encryption: () => historyEncryptionOf(controlPlane),
+    cipher: () => historyCipherOf(controlPlane),
     logger: logger.child({ component: 'history' }),
     restoredIn: join(config.dataRoot, 'raft'),
   });

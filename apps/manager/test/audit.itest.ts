@@ -20,8 +20,8 @@ import {
 } from 'vitest';
 
 import { AuditTable } from '../src/history/audit-table.ts';
+import { historyCipherOf } from '../src/history/cluster-cipher.ts';
 import type { Database } from '../src/history/database.ts';
-import { historyCipherOf, historyEncryptionOf } from '../src/history/encryption-policy.ts';
 import { toStatements, type IndexedRecord } from '../src/history/record-rows.ts';
 import { rewindHistory } from '../src/history/rewind-history.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
@@ -126,7 +126,7 @@ describe('verification', () => {
       Readable.from(storedRecords(tx, cluster.clusterId, historyCipherOf(cluster.first))).toArray(),
     )) as IndexedRecord[];
     await run('TRUNCATE audit_entry');
-    await database.write(toStatements(cluster.clusterId, saved, historyEncryptionOf(cluster.first)));
+    await database.write(toStatements(cluster.clusterId, saved, historyCipherOf(cluster.first)));
     expect(await verify()).toMatchObject({ verified: 5, problems: [] });
   });
 

@@ -4,7 +4,7 @@ import type { Client } from 'pg';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 
 import { copyDatabase } from '../src/history/embedded/copy-database.ts';
-import { migrate } from '../src/history/migrate.ts';
+import { migrate } from '../src/history/migrations/prisma-migrations.ts';
 import { open } from '../src/history/postgres-address.ts';
 import { DatabaseFixture } from './test-database.ts';
 

@@ -19,7 +19,7 @@ import { RestoredHistory } from '../src/history/restored-history.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
-import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
+import { DatabaseFixture, cipher, silent } from './test-database.ts';
 
 const CLUSTER = 'cluster-1';
 const ACTOR = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
@@ -84,7 +84,7 @@ class Log {
       },
       database,
       clusterId: () => CLUSTER,
-      encryption: () => ENCRYPTED,
+      cipher: () => cipher,
       logger: silent,
       restoredIn: restoreDir,
     });
@@ -165,7 +165,7 @@ test('restores every record type unchanged, and a repeated restore is idempotent
     records.push({ logIndex: 1, seq, record });
   });
   records.push({ logIndex: 2, seq: 0, record: stack(1, 'ada', 'services: {web: {image: a}}\n') });
-  await before.write(toStatements(CLUSTER, records, { cipher, isEncrypted: true }));
+  await before.write(toStatements(CLUSTER, records, cipher));
   const saved = await copy(before);
   expect(saved).toMatchObject({ records: 1204, isComplete: true });
   const expected = await recordsIn(before);
@@ -197,9 +197,9 @@ test('manual and scheduled backups include the history, and a check reads it', a
     expect(JSON.stringify(records)).toContain('"action":"config.create"');
     await client.call('putBackupSchedule', {
       body: {
-        place: { type: 'folder', path: restoreDir },
-        timing: { type: 'interval', everyMs: 3_600_000 },
-        keep: { last: 1 },
+        destination: { type: 'folder', path: restoreDir },
+        frequency: { type: 'interval', intervalMs: 3_600_000 },
+        retention: { last: 1 },
         passphrase,
       },
     });

@@ -4,26 +4,38 @@ import { Readable } from 'node:stream';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
+import { withoutSecrets } from '@skep/compose';
 import { until } from '@skep/kernel/testing';
 import { ServiceSpec, type HistoryRecord } from '@skep/model';
 import { Store } from '@skep/store';
 
 import type { Database } from '../src/history/database.ts';
 import { HistoryCipher } from '../src/history/history-cipher.ts';
+import { migrateRecords, migrateRows } from '../src/history/migrations/data-migrations.ts';
+import type { MigrationContext } from '../src/history/migrations/migration.ts';
 import { Projector } from '../src/history/projector.ts';
 import { toStatements, type IndexedRecord } from '../src/history/record-rows.ts';
 import { RestoredHistory } from '../src/history/restored-history.ts';
-import { RowConverter } from '../src/history/row-converter.ts';
 import { sql } from '../src/history/sql.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { readServerFiles } from './server-files.ts';
 import { TestApiServer } from './test-api-server.ts';
-import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
+import { DatabaseFixture, cipher, silent } from './test-database.ts';
 
 const fixture = new DatabaseFixture();
 const actor = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
+const UNCHANGED_FILES: MigrationContext['compose'] = {
+  clean: (source, variables) => Promise.resolve({ source, variables }),
+};
 let database: Database;
+
+/** Writes rows as 0.1.0 and 0.2.0 did. */
+class PlaintextCipher extends HistoryCipher {
+  override encrypt<T extends object>(record: T): T {
+    return record;
+  }
+}
 
 beforeAll(async () => {
   database = fixture.embedded();
@@ -74,17 +86,10 @@ function projectorOf(clusterId: string, into: Database, restoredIn?: string): Pr
     source: { historyAfter: () => [], watch: (options) => store.watch(options) },
     database: into,
     clusterId: () => clusterId,
-    encryption: () => ENCRYPTED,
+    cipher: () => cipher,
     logger: silent,
     ...(restoredIn === undefined ? {} : { restoredIn }),
   });
-}
-
-async function convert(clusterId: string, isEncrypted: boolean): Promise<void> {
-  const converter = new RowConverter(database, clusterId, { ...ENCRYPTED, isEncrypted });
-  while (await converter.step()) {
-    // Until the pass is complete.
-  }
 }
 
 async function isPurged(clusterId: string): Promise<boolean> {
@@ -120,15 +125,18 @@ test('a deployed variable is in no file of the server, and the API still returns
   }
 }, 60_000);
 
-test('two managers encrypt the rows of a released version and leave no plaintext in tables, statistics or WAL', async () => {
+test('two managers encrypt the rows of 0.2.0 and leave no plaintext in tables, statistics or WAL', async () => {
   const records = recordsWith('MARKER-released', 45);
-  await database.write(toStatements('old', records, { cipher, isEncrypted: false }));
+  await database.write(toStatements('old', records, new PlaintextCipher(Buffer.alloc(32))));
   await database.rows(sql`ANALYZE`);
   await database.rows(sql`CHECKPOINT`);
   expect(filesWith('MARKER-released').length).toBeGreaterThan(4);
   expect(await read('old')).toEqual(records);
-  // The first manager crashes after one page.
-  await new RowConverter(database, 'old', ENCRYPTED).step();
+  // The first manager crashes after the first page that it has encrypted.
+  const crashed = migrateRows(database, 'old', { cipher, compose: UNCHANGED_FILES });
+  while (await isPurged('old')) {
+    await crashed.next();
+  }
   const other = fixture.external();
   await other.start();
   const projectors = [projectorOf('old', database), projectorOf('old', other)];
@@ -143,13 +151,64 @@ test('two managers encrypt the rows of a released version and leave no plaintext
   expect(await database.rows(onNode)).toHaveLength(45);
 }, 90_000);
 
-test('only the key of the cluster reads the rows, until they are decrypted for a rollback', async () => {
+test('only the key of the cluster reads the rows', async () => {
   const records = recordsWith('rollback', 25);
   const otherKey = new HistoryCipher(Buffer.alloc(32, 'another key'));
-  await database.write(toStatements('back', records, { cipher, isEncrypted: true }));
+  await database.write(toStatements('back', records, cipher));
   expect(JSON.stringify(await read('back', otherKey))).not.toContain('rollback');
-  await convert('back', false);
-  expect(await read('back', otherKey)).toEqual(records);
+  expect(await read('back')).toEqual(records);
+});
+
+test('the data migrations run once, convert encrypted rows, and skip damaged ones', async () => {
+  const stack = {
+    type: 'stackRevision',
+    atMs: 1,
+    stackId: 't',
+    stackName: 'shop',
+    deployedBy: 'ada',
+  } as const;
+  const target = { kind: 'service', name: 'web' };
+  const audit = {
+    type: 'audit',
+    atMs: 1,
+    actor,
+    action: 'a.b',
+    target,
+    outcome: 'ok',
+    requestId: 'r',
+  } as const;
+  const old: HistoryRecord[] = [
+    { ...audit, detail: 'to revision 3' },
+    { ...stack, revision: 1, source: 'secrets: {pw: {content: hunter2}}\n', variables: {}, message: 'm' },
+    { ...stack, revision: 2, source: 'not: [valid\n' },
+  ];
+  const indexed = old.map((record, at) => ({ logIndex: 9 - at, seq: 0, record }));
+  const otherKey = new HistoryCipher(Buffer.alloc(32, 'another key'));
+  const damaged = { logIndex: 1, seq: 0, record: { ...stack, revision: 3, source: 'a: b' } };
+  await database.write([
+    ...toStatements('once', indexed, cipher),
+    ...toStatements('once', [damaged], otherKey),
+  ]);
+  const compose: MigrationContext['compose'] = {
+    clean: (source, variables) => Promise.resolve(withoutSecrets(source, variables)),
+  };
+  const countPages = async (): Promise<number> =>
+    (await Readable.from(migrateRows(database, 'once', { cipher, compose })).toArray()).length;
+  expect(await countPages()).toBeGreaterThan(0);
+  const expected = [
+    { ...old[0], detailParts: [{ code: 'toRevision', params: { what: '3' } }] },
+    { ...old[1], source: 'secrets: {pw: {content: <unchanged>}}\n' },
+    old[2],
+  ];
+  expect((await read('once')).map(({ record }) => record)).toEqual(expected);
+  expect(await read('once', otherKey)).toContainEqual(damaged);
+  expect(await countPages()).toBe(0);
+  const restored = await migrateRecords(indexed.slice(0, 2), { cipher, compose });
+  expect(restored.map(({ record }) => record)).toEqual(expected.slice(0, 2));
+  // The previous release rejects a database with any other entry.
+  expect(await database.rows(sql`SELECT migration_name FROM _prisma_migrations`)).toEqual([
+    { migration_name: '20261121000000_history' },
+  ]);
 });
 
 test('an encrypted spec of any size is a valid spec that cannot replace its service', () => {

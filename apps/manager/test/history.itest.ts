@@ -12,12 +12,12 @@ import { until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { type ControlPlaneStatus } from '@skep/controlplane';
-import type { HistoryRecord } from '@skep/model';
+import { MANAGER_LEVEL, type HistoryRecord } from '@skep/model';
 import { Store, encodeEntry } from '@skep/store';
 
 import { Database, type Executor } from '../src/history/database.ts';
 import { HistoryReader } from '../src/history/history-reader.ts';
-import { findMigrationsDir, migrate, readMigrations } from '../src/history/migrate.ts';
+import { findMigrationsDir, migrate, readMigrations } from '../src/history/migrations/prisma-migrations.ts';
 import { connect } from '../src/history/postgres-address.ts';
 import { Projector } from '../src/history/projector.ts';
 import { sql } from '../src/history/sql.ts';
@@ -25,7 +25,7 @@ import { UsageHours } from '../src/history/usage-hours.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { readServerFiles } from './server-files.ts';
 import { TestApiServer } from './test-api-server.ts';
-import { DatabaseFixture, ENCRYPTED, cipher, silent } from './test-database.ts';
+import { DatabaseFixture, cipher, silent } from './test-database.ts';
 
 const fixture = new DatabaseFixture();
 /** A second server, for the tests that stop and kill it. */
@@ -57,6 +57,7 @@ class History {
       v: 1 as const,
       id: `e${String(this.#index)}`,
       atMs: this.#index,
+      level: MANAGER_LEVEL,
       actions: [],
       history: records,
     };
@@ -86,7 +87,7 @@ class History {
       },
       database: into,
       clusterId: () => this.clusterId,
-      encryption: () => ENCRYPTED,
+      cipher: () => cipher,
       logger: silent,
     });
   }
@@ -141,7 +142,7 @@ describe('migrations', () => {
       found.set(row.table_name, [...(found.get(row.table_name) ?? []), column].sort());
     }
     expect(Object.fromEntries(found)).toEqual(Object.fromEntries(expected));
-    expect(expected.size).toBe(5);
+    expect(expected.size).toBe(6);
   });
 
   test('run once under concurrency and reject a modified file', async () => {

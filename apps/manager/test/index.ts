@@ -1,7 +1,7 @@
 // What the compatibility tests need to open the history of a release.
 export type { Database } from '../src/history/database.ts';
 export { findInstallations, type Installation } from '../src/history/embedded/installations.ts';
-export { CREATE_USAGE_TABLE } from '../src/history/usage-table.ts';
+export { usageTable } from '../src/history/migrations/02-usage-table.ts';
 export type { PowerLossOptions } from './power-loss-child.ts';
 export { DatabaseFixture, unprivileged } from './test-database.ts';
 

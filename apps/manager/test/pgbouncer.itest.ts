@@ -10,7 +10,7 @@ import { Database } from '../src/history/database.ts';
 import { connect } from '../src/history/postgres-address.ts';
 import { Projector } from '../src/history/projector.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { DatabaseFixture, ENCRYPTED, silent } from './test-database.ts';
+import { DatabaseFixture, cipher, silent } from './test-database.ts';
 
 /** PgBouncer refuses to run as root. */
 const NOBODY = { uid: 65_534, gid: 65_534 };
@@ -72,7 +72,7 @@ test('managers that start concurrently share one history behind PgBouncer', asyn
         source: cluster.first,
         database,
         clusterId: () => cluster.clusterId,
-        encryption: () => ENCRYPTED,
+        cipher: () => cipher,
         logger: silent,
       }),
   );

@@ -20,8 +20,8 @@ import { SwarmError, defined, tryParseJson, type Timers } from '@skep/kernel';
 
 import { ApiServer } from '../src/api-server.ts';
 import { readConfig, type ManagerConfig } from '../src/core/config.ts';
+import { historyCipherOf } from '../src/history/cluster-cipher.ts';
 import { Database } from '../src/history/database.ts';
-import { historyEncryptionOf } from '../src/history/encryption-policy.ts';
 import { Projector } from '../src/history/projector.ts';
 import type { FakeManager } from './fake-cluster.ts';
 
@@ -109,7 +109,7 @@ export class TestApiServer {
       source: manager,
       database,
       clusterId: () => manager.cluster.clusterId,
-      encryption: () => historyEncryptionOf(manager),
+      cipher: () => historyCipherOf(manager),
       logger,
     });
     this.edge = new ApiServer({

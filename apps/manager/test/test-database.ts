@@ -13,7 +13,6 @@ import { HistoryCipher } from '../src/history/history-cipher.ts';
 export const silent = pino({ level: 'silent' });
 
 export const cipher = new HistoryCipher(Buffer.alloc(32, 'key'));
-export const ENCRYPTED = { cipher, isEncrypted: true, hasOlderWriter: false };
 
 const NOBODY = { uid: 65_534, gid: 65_534 };
 

@@ -5,8 +5,8 @@ import type { AuditPosition } from '@skep/model';
 
 import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import { AUDIT_COLUMNS, auditOfRow, type AuditRow, type IndexedAudit } from './audit-rows.ts';
+import { historyCipherOf } from './cluster-cipher.ts';
 import type { Database } from './database.ts';
-import { historyCipherOf } from './encryption-policy.ts';
 import { sql } from './sql.ts';
 
 /** Small enough that hashing a page does not delay heartbeats. */

@@ -8,9 +8,9 @@ import type { DependencyState } from '@skep/contract';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, backoffMs, errorMessage, every } from '@skep/kernel';
 
-import { ADD_COLUMNS } from './added-columns.ts';
 import { EmbeddedServer, type EmbeddedOptions } from './embedded/embedded-server.ts';
-import { findMigrationsDir, migrate, readMigrations } from './migrate.ts';
+import { findMigrationsDir, readMigrations } from './migrations/prisma-migrations.ts';
+import { migrateSchema } from './migrations/schema-migrations.ts';
 import { isOutage } from './outage.ts';
 import { connectWithConfig, open, type PostgresAddress } from './postgres-address.ts';
 import { poolConfig } from './postgres-client.ts';
@@ -298,8 +298,7 @@ async function migrateAt(address: PostgresAddress, logger: Logger): Promise<Clie
   const { client, config } = await connectWithConfig(address);
   try {
     const here = dirname(fileURLToPath(import.meta.url));
-    const applied = await migrate(client, readMigrations(findMigrationsDir(here)));
-    await client.query(ADD_COLUMNS);
+    const applied = await migrateSchema(client, readMigrations(findMigrationsDir(here)));
     if (applied.length > 0) {
       logger.info({ migrations: applied }, 'history database migrated');
     }

@@ -5,7 +5,7 @@ import type { ServiceSpec } from '@skep/model';
 
 import { json } from './sql.ts';
 
-/** Marks an encrypted column value. The value is a YAML scalar, so an older version cannot deploy it as a compose file. */
+/** Marks an encrypted column value. */
 export const ENCRYPTED_PREFIX = 'skep-encrypted:v1:';
 
 const ALGORITHM = 'aes-256-gcm';
@@ -14,8 +14,7 @@ const TAG_BYTES = 16;
 const UNREADABLE = '(this text cannot be decrypted)';
 
 /**
- * The fields that are encrypted. Each key is a column that holds the ciphertext of itself and of the listed fields. The schema is
- * unchanged, because older versions do not open a database with an unknown migration.
+ * The fields that are encrypted. Each key is a column that holds the ciphertext of itself and of the listed fields.
  */
 const SENSITIVE: Readonly<Record<string, readonly string[]>> = {
   detail: ['detailParts'],
@@ -27,8 +26,7 @@ const SENSITIVE: Readonly<Record<string, readonly string[]>> = {
 type Fields = Record<string, unknown>;
 
 /**
- * An encrypted spec is stored in the labels of a valid spec of this name. Older versions can list such a revision, and they refuse
- * to roll back to it, because that would rename the service.
+ * An encrypted spec is stored in the labels of a valid spec of this name.
  */
 const PLACEHOLDER_NAME = 'skep-encrypted-revision';
 const LABEL_CHARS_MAX = 65_536;
@@ -81,7 +79,7 @@ export class HistoryCipher {
     return plain as T;
   }
 
-  /** Encrypts the value of a column that older versions do not read. Without the key, no such value can be forged. */
+  /** Encrypts the value of a column of its own. Without the key, no such value can be forged. */
   encryptJson(value: object, column: string): string {
     return this.encryptBytes(Buffer.from(json(value)), column).toString('base64');
   }

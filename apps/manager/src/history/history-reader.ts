@@ -10,10 +10,11 @@ import { historyProjects, scopedStack } from '../access/scoped-state.ts';
 import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import { historyId } from '../views/views.ts';
 import { auditOfRow, toAuditView } from './audit-rows.ts';
+import { historyCipherOf } from './cluster-cipher.ts';
 import type { Database } from './database.ts';
-import { historyCipherOf } from './encryption-policy.ts';
 import type { Prisma } from './generated/client.ts';
 import { nextOf, parseCursor, parseRevisionCursor } from './history-cursor.ts';
+import { assertRedacted } from './migrations/data-migrations.ts';
 import { eventsOfStore, type EventQuery, type ProjectFilter } from './store-events.ts';
 import { projectField, toTarget } from './stored-records.ts';
 
@@ -189,6 +190,7 @@ export class HistoryReader {
     if (stored === null) {
       throw new SwarmError('not_found', `revision ${String(revision)} of the stack not found in the history`);
     }
+    await assertRedacted(this.database, this.#clusterId(), stored.source);
     const row = historyCipherOf(this.controlPlane).decrypt(stored);
     return {
       name: row.stackName,

@@ -5,8 +5,8 @@ import { defined, errorMessage, type Clock } from '@skep/kernel';
 import type { SavedHistory } from '@skep/model';
 
 import { CLOCK, UNFILTERED_CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
+import { historyCipherOf } from './cluster-cipher.ts';
 import type { Database } from './database.ts';
-import { historyCipherOf } from './encryption-policy.ts';
 import { copyHistory } from './history-copy.ts';
 import { storedRecords } from './stored-records.ts';
 

@@ -12,7 +12,7 @@ const SESSION_KINDS = ['any', 'read-write', 'read-only', 'primary', 'standby', '
 const TLS_VERSIONS = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'] as const;
 const AUTH_METHODS = ['password', 'md5', 'scram-sha-256', 'gss', 'sspi', 'oauth', 'none'];
 
-/** Parameters of node-postgres that earlier versions passed on. */
+/** Parameters of node-postgres that are passed on. */
 const DRIVER_TIMEOUTS = ['lock_timeout', 'idle_in_transaction_session_timeout'];
 
 export interface ConnectionConfig extends ClientConfig {
@@ -53,7 +53,7 @@ export function connectionAttempts(url: string): ConnectionConfig[] {
 }
 
 /** WHATWG `URL` rejects several hosts and an empty host, and reads `+` in the query as a space. */
-function parseUrl(url: string): Parameters {
+export function parseUrl(url: string): Parameters {
   const match = /^[a-z]+:\/\/(?:([^:/?]*)(?::([^/]*))?@)?([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/is.exec(url);
   if (match === null) {
     throw invalid('expected postgresql://USER:PASSWORD@HOST:PORT/DATABASE');
@@ -71,7 +71,7 @@ function parseUrl(url: string): Parameters {
   );
 }
 
-/** A `%` that starts no escape is kept, as earlier versions did. */
+/** A `%` that starts no escape is kept. */
 function decode(text: string): string {
   return text.replace(/(?:%[\da-f]{2})+/gi, (run) => Buffer.from(run.replaceAll('%', ''), 'hex').toString());
 }

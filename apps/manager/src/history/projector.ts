@@ -9,21 +9,20 @@ import type { HistoryEntry } from '@skep/model';
 
 import { drain } from '../core/watch.ts';
 import type { Database } from './database.ts';
-import type { HistoryEncryption } from './encryption-policy.ts';
-import { cleanRevisions, type Clean } from './old-revisions.ts';
+import type { HistoryCipher } from './history-cipher.ts';
+import { migrateRecords, migrateRows } from './migrations/data-migrations.ts';
+import type { MigrationContext } from './migrations/migration.ts';
 import { purgePlaintext } from './plaintext-purge.ts';
 import { toStatements, type IndexedRecord } from './record-rows.ts';
 import { RestoredHistory } from './restored-history.ts';
 import { rewindHistory } from './rewind-history.ts';
-import { RowConverter } from './row-converter.ts';
 import { sql, type Statement } from './sql.ts';
 
 /** Records written in one transaction. */
 const BATCH_MAX = 500;
 const RETRY_MS = 2000;
 const CATCH_UP_MS = 15_000;
-/** The encryption policy can change without a history record. */
-const POLICY_CHECK_MS = 5000;
+const PURGE_CHECK_MS = 5000;
 /** A purge rewrites whole tables, so a failed one is not retried sooner. */
 const PURGE_RETRY_MS = 10 * 60_000;
 
@@ -31,7 +30,7 @@ export interface ProjectorOptions {
   readonly source: Pick<ControlPlane, 'historyAfter' | 'watch'>;
   readonly database: Database;
   readonly clusterId: () => string;
-  readonly encryption: () => HistoryEncryption;
+  readonly cipher: () => HistoryCipher;
   readonly logger: Logger;
   /** The directory that holds a restored backup's history until it is imported. */
   readonly restoredIn?: string;
@@ -48,13 +47,12 @@ export class Projector {
   readonly #reader: ComposeReader;
   readonly #restored: RestoredHistory | undefined;
   readonly #stopping = new AbortController();
-  /** The pass over the existing rows for the policy `key`; `converter` is absent when it is complete. */
-  #conversion: { readonly key: string; converter: RowConverter | undefined } | undefined;
-  #stopPolicyChecks: (() => void) | undefined;
+  /** The data migrations of this connection. Undefined until they start, and after a failure. */
+  #migrations: ReturnType<typeof migrateRows> | 'done' | undefined;
+  #stopPurgeChecks: (() => void) | undefined;
   #purgeAtMs: number | undefined;
   #purging: Promise<void> | undefined;
   #encrypting: Promise<void> | undefined;
-  #isCleaned = false;
   #isClosed = false;
   #isRunning = false;
   #isPending = false;
@@ -66,19 +64,14 @@ export class Projector {
   constructor(options: ProjectorOptions) {
     this.#options = options;
     this.#reader = new ComposeReader(options.logger);
-    const { restoredIn, database, clusterId, encryption, logger } = options;
+    const { restoredIn, database, clusterId, cipher, logger } = options;
     this.#restored =
       restoredIn === undefined
         ? undefined
         : new RestoredHistory(restoredIn, {
             rewind: (logIndex) => rewindHistory(database, clusterId(), logIndex),
-            write: async (records) => {
-              // A backup that an older version took of an encrypted database holds ciphertext.
-              const { cipher } = encryption();
-              const plain = records.map((one) => ({ ...one, record: cipher.decrypt(one.record) }));
-              await database.write(this.#toStatements(await this.#withoutSecrets(plain)));
-            },
-            cipher: () => encryption().cipher,
+            write: async (records) => database.write(await this.#toStatements(records)),
+            cipher,
             logger,
           });
   }
@@ -105,8 +98,8 @@ export class Projector {
   }
 
   start(): void {
-    this.#stopPolicyChecks = every(processTimers, POLICY_CHECK_MS, () => {
-      this.#checkPolicy();
+    this.#stopPurgeChecks = every(processTimers, PURGE_CHECK_MS, () => {
+      this.#purgeIfDue();
     });
     // This also runs without a database, or the file would stay in plaintext until there is one.
     this.#encrypting = this.#restored?.encrypt().catch((error: unknown) => {
@@ -123,6 +116,8 @@ export class Projector {
     this.#poll();
     this.#stopListening = this.#options.database.onChange((isUp) => {
       if (isUp) {
+        // The database may have been replaced, for example from a dump.
+        this.#migrations = undefined;
         this.wake();
       }
     });
@@ -132,7 +127,7 @@ export class Projector {
   async stop(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    this.#stopPolicyChecks?.();
+    this.#stopPurgeChecks?.();
     this.#stopping.abort();
     this.#subscription?.close();
     this.#stopListening?.();
@@ -171,7 +166,6 @@ export class Projector {
       this.#isPending = false;
       try {
         await this.#encrypting;
-        await this.#cleanOnce();
         await this.#projectAll();
       } catch (error: unknown) {
         logger.warn({ reason: errorMessage(error) }, 'failed to write to the history database');
@@ -190,37 +184,28 @@ export class Projector {
     do {
       // Interleave the steps, so that new records do not wait for a restore to finish.
       const restored = await this.#restored?.step();
-      const isConverting = await this.#convertSome();
-      count = (await this.projectBatch()) + (restored ?? 0) + Number(isConverting);
+      const isMigrating = await this.#migrateSome();
+      count = (await this.projectBatch()) + (restored ?? 0) + Number(isMigrating);
     } while (count > 0 && !this.#isClosed);
   }
 
-  /** Converts one page of the rows that do not match the policy. Returns whether more may remain. */
-  async #convertSome(): Promise<boolean> {
+  /** Migrates one page of rows. Returns whether more may remain. */
+  async #migrateSome(): Promise<boolean> {
     const { database, clusterId } = this.#options;
-    const encryption = this.#options.encryption();
-    const key = policyKey(encryption);
-    if (this.#conversion?.key !== key) {
-      this.#conversion = { key, converter: new RowConverter(database, clusterId(), encryption) };
-    }
-    const conversion = this.#conversion;
-    if (conversion.converter === undefined) {
+    const migrations = (this.#migrations ??= migrateRows(database, clusterId(), this.#migrationContext()));
+    if (migrations === 'done') {
       return false;
     }
-    if (await conversion.converter.step()) {
-      return true;
+    const { done = false } = await migrations.next().catch((error: unknown) => {
+      this.#migrations = undefined;
+      throw error;
+    });
+    if (done && this.#migrations === migrations) {
+      this.#migrations = 'done';
+      this.#purgeAtMs = 0;
+      this.#purgeIfDue();
     }
-    conversion.converter = undefined;
-    this.#purgeAtMs = 0;
-    this.#purgeIfDue();
-    return false;
-  }
-
-  #checkPolicy(): void {
-    if (this.#conversion !== undefined && this.#conversion.key !== policyKey(this.#options.encryption())) {
-      this.wake();
-    }
-    this.#purgeIfDue();
+    return this.#migrations !== 'done';
   }
 
   /** Runs concurrently with the projection, because it waits for open transactions. */
@@ -246,42 +231,13 @@ export class Projector {
       });
   }
 
-  #toStatements(records: readonly IndexedRecord[]): Statement[] {
-    return toStatements(this.#options.clusterId(), records, this.#options.encryption());
+  #migrationContext(): MigrationContext {
+    return { cipher: this.#options.cipher(), compose: this.#reader };
   }
 
-  async #cleanOnce(): Promise<void> {
-    if (!this.#isCleaned) {
-      const { database, clusterId, logger } = this.#options;
-      await cleanRevisions(database, { clusterId: clusterId(), clean: this.#clean, logger });
-      this.#isCleaned = true;
-    }
-  }
-
-  readonly #clean: Clean = async (source, variables) => {
-    try {
-      return await this.#reader.clean(source, variables);
-    } catch (error: unknown) {
-      if (isSwarmError(error, 'too_large')) {
-        return { source: '# this Compose file was too large to parse and was not stored\n', variables: {} };
-      }
-      throw error;
-    }
-  };
-
-  /** The log may still hold compose files that earlier versions recorded with their secrets. */
-  async #withoutSecrets(entries: readonly IndexedRecord[]): Promise<IndexedRecord[]> {
-    const clean: IndexedRecord[] = [];
-    for (const entry of entries) {
-      const { record } = entry;
-      if (record.type === 'stackRevision' && record.source !== '') {
-        const { source, variables } = await this.#clean(record.source, record.variables ?? {});
-        clean.push({ ...entry, record: { ...record, source, ...(record.variables && { variables }) } });
-      } else {
-        clean.push(entry);
-      }
-    }
-    return clean;
+  async #toStatements(records: readonly IndexedRecord[]): Promise<Statement[]> {
+    const context = this.#migrationContext();
+    return toStatements(this.#options.clusterId(), await migrateRecords(records, context), context.cipher);
   }
 
   /** Writes the next records after the cursor and returns their number. */
@@ -292,22 +248,16 @@ export class Projector {
       sql`SELECT log_index::text FROM projection_cursor WHERE cluster_id = ${clusterId}`,
     );
     const doneIndex = Number(cursor?.log_index ?? 0);
-    const entries = await this.#withoutSecrets(
-      completeEntries(source.historyAfter(doneIndex, BATCH_MAX + 1)),
-    );
+    const entries = completeEntries(source.historyAfter(doneIndex, BATCH_MAX + 1));
     const last = entries.at(-1);
     if (last === undefined) {
       this.#projectedIndex = doneIndex;
       return 0;
     }
-    await database.write([...this.#toStatements(entries), moveCursor(clusterId, last)]);
+    await database.write([...(await this.#toStatements(entries)), moveCursor(clusterId, last)]);
     this.#projectedIndex = last.logIndex;
     return entries.length;
   }
-}
-
-function policyKey({ isEncrypted, hasOlderWriter }: HistoryEncryption): string {
-  return `${String(isEncrypted)}/${String(hasOlderWriter)}`;
 }
 
 /** Cuts a full batch at the end of a log entry, so that the cursor can be a log index. */

@@ -1,7 +1,6 @@
 import { assertNever } from '@skep/kernel';
 import type { HistoryEntry, HistoryRecord } from '@skep/model';
 
-import type { HistoryEncryption } from './encryption-policy.ts';
 import type { HistoryCipher } from './history-cipher.ts';
 import { json, sql, type Statement } from './sql.ts';
 
@@ -16,9 +15,8 @@ type RecordOf<T extends HistoryRecord['type']> = Extract<HistoryRecord, { type: 
 export function toStatements(
   clusterId: string,
   entries: readonly IndexedRecord[],
-  { cipher, isEncrypted }: Pick<HistoryEncryption, 'cipher' | 'isEncrypted'>,
+  cipher: HistoryCipher,
 ): Statement[] {
-  const stored = <T extends object>(record: T): T => (isEncrypted ? cipher.encrypt(record) : record);
   const audits: object[] = [];
   const events: object[] = [];
   const others: Statement[] = [];
@@ -28,18 +26,18 @@ export function toStatements(
         audits.push({
           logIndex,
           seq,
-          ...toAuditRow(stored(record)),
-          ...addedAuditColumns(record, chain, cipher),
+          ...toAuditRow(cipher.encrypt(record)),
+          ...toAuditExtras(record, chain, cipher),
         });
         break;
       case 'event':
-        events.push({ logIndex, seq, ...toEventRow(stored(record)) });
+        events.push({ logIndex, seq, ...toEventRow(cipher.encrypt(record)) });
         break;
       case 'serviceRevision':
-        others.push(putServiceRevision(clusterId, logIndex, record.spec.name, stored(record)));
+        others.push(putServiceRevision(clusterId, logIndex, record.spec.name, cipher.encrypt(record)));
         break;
       case 'stackRevision':
-        others.push(putStackRevision(clusterId, logIndex, stored(record)));
+        others.push(putStackRevision(clusterId, logIndex, cipher.encrypt(record)));
         break;
       default:
         assertNever(record, 'history record');
@@ -57,7 +55,7 @@ function toAuditRow(record: RecordOf<'audit'>): object {
   return { at: new Date(atMs), actor, action, target, outcome, detail, requestId, project };
 }
 
-function addedAuditColumns(
+function toAuditExtras(
   { user, credential, changes, hasMoreChanges }: RecordOf<'audit'>,
   chain: IndexedRecord['chain'],
   cipher: HistoryCipher,

@@ -1,8 +1,5 @@
-import { isDeepStrictEqual } from 'node:util';
-
 import { isSwarmError } from '@skep/kernel';
 import type { Actor, AuditRecord, EventRecord, ServiceSpec } from '@skep/model';
-import { detailPartsOf } from '@skep/reasons';
 
 import { AUDIT_COLUMNS, auditOfRow, type AuditRow } from './audit-rows.ts';
 import type { Executor } from './database.ts';
@@ -57,7 +54,7 @@ export function storedRecords(
       name: 'audits',
       query: audit,
       page: PAGE.short,
-      toEntry: (row: AuditRow) => toAudit(row, cipher),
+      toEntry: (row: AuditRow) => auditOfRow(row, cipher),
     }),
     rowsOf(tx, cipher, { name: 'events', query: events, page: PAGE.short, toEntry: atPosition(toEvent) }),
     rowsOf(tx, cipher, {
@@ -123,15 +120,6 @@ function decryptIfIntact<Row extends object>(cipher: HistoryCipher, row: Row): R
     }
     throw error;
   }
-}
-
-function toAudit(row: AuditRow, cipher: HistoryCipher): IndexedRecord {
-  const entry = auditOfRow(row, cipher);
-  const { detailParts, ...record } = entry.record;
-  // 0.2.0 skips records with unknown fields when it restores a backup, so codes that follow from the text are left out.
-  return isDeepStrictEqual(detailParts, detailPartsOf({ detail: record.detail ?? '' }))
-    ? { ...entry, record }
-    : entry;
 }
 
 function toEvent(row: ClusterEvent): IndexedRecord['record'] {

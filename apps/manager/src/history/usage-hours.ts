@@ -12,13 +12,9 @@ import {
 
 import { UNFILTERED_CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import type { Database } from './database.ts';
-import { json, sql, type Statement } from './sql.ts';
-import { CREATE_USAGE_TABLE } from './usage-table.ts';
+import { json, sql } from './sql.ts';
 
 const HOUR_MS = 3_600_000;
-
-/** PostgreSQL's `undefined_table` error code. */
-const NO_TABLE = '42P01';
 
 /** PostgreSQL archive of hourly usage. */
 @Injectable()
@@ -34,7 +30,7 @@ export class UsageHours implements UsageArchive {
 
   async insert(rows: readonly HourlyUsage[]): Promise<void> {
     const { clusterId } = this.controlPlane.status();
-    await this.#rows(sql`
+    await this.database.rows(sql`
       INSERT INTO usage_hour (cluster_id, kind, target_id, at, figures)
       SELECT ${clusterId}, kind, "targetId", at, figures
       FROM jsonb_to_recordset(${json(rows)}::jsonb) AS part (kind text, "targetId" text, at timestamptz, figures jsonb)
@@ -43,7 +39,9 @@ export class UsageHours implements UsageArchive {
 
   async removeBefore(atMs: number): Promise<void> {
     const { clusterId } = this.controlPlane.status();
-    await this.#rows(sql`DELETE FROM usage_hour WHERE cluster_id = ${clusterId} AND at < ${new Date(atMs)}`);
+    await this.database.rows(
+      sql`DELETE FROM usage_hour WHERE cluster_id = ${clusterId} AND at < ${new Date(atMs)}`,
+    );
   }
 
   /** Returns the hours that overlap the range. Without the database, all are unknown. */
@@ -61,7 +59,7 @@ export class UsageHours implements UsageArchive {
     }
     const { clusterId } = this.controlPlane.status();
     const [from, until] = [new Date(first * HOUR_MS), new Date(untilMs)];
-    const rows = await this.#rows<Pick<HourlyUsage, 'at' | 'figures'>>(sql`
+    const rows = await this.database.rows<Pick<HourlyUsage, 'at' | 'figures'>>(sql`
       SELECT at, figures FROM usage_hour
       WHERE cluster_id = ${clusterId} AND kind = ${kind} AND target_id = ${targetId} AND at >= ${from} AND at < ${until}`);
     for (const { at, figures } of rows) {
@@ -71,18 +69,5 @@ export class UsageHours implements UsageArchive {
       });
     }
     return hours;
-  }
-
-  /** Creates the table if it is missing. The database may be replaced at any time. */
-  async #rows<T extends object>(statement: Statement): Promise<T[]> {
-    try {
-      return await this.database.rows<T>(statement);
-    } catch (error: unknown) {
-      if (!(error instanceof Error && 'code' in error && error.code === NO_TABLE)) {
-        throw error;
-      }
-    }
-    await this.database.rows({ text: CREATE_USAGE_TABLE, values: [] });
-    return this.database.rows<T>(statement);
   }
 }

@@ -5,7 +5,7 @@ import type { Client } from 'pg';
 
 import { SwarmError, formatBytes } from '@skep/kernel';
 
-import { findMigrationsDir, readMigrations } from '../migrate.ts';
+import { findMigrationsDir, readMigrations } from '../migrations/prisma-migrations.ts';
 import { open } from '../postgres-address.ts';
 import { copyDatabase } from './copy-database.ts';
 import { stage } from './data-directory.ts';

@@ -4,9 +4,8 @@ import { escapeLiteral, type Client } from 'pg';
 
 import { SwarmError } from '@skep/kernel';
 
-import { ADD_COLUMNS, HAS_ADDED_COLUMNS } from '../added-columns.ts';
-import { migrate, type Migration } from '../migrate.ts';
-import { CREATE_USAGE_TABLE } from '../usage-table.ts';
+import type { Migration } from '../migrations/prisma-migrations.ts';
+import { copySchema } from '../migrations/schema-migrations.ts';
 import { describeContents, describeSchema, listRelations } from './database-summary.ts';
 
 interface CopyOptions {
@@ -25,21 +24,7 @@ interface CopyOptions {
  */
 export async function copyDatabase({ from, to, migrations, exportFile }: CopyOptions): Promise<void> {
   const tables = await listRelations(from, 'table');
-  if (tables.includes('_prisma_migrations')) {
-    const { rows } = await from.query<{ name: string }>(
-      'SELECT migration_name AS name FROM _prisma_migrations',
-    );
-    await migrate(
-      to,
-      migrations.filter(({ name }) => rows.some((row) => row.name === name)),
-    );
-  }
-  if ((await from.query(HAS_ADDED_COLUMNS)).rowCount === 1) {
-    await to.query(ADD_COLUMNS);
-  }
-  if (tables.includes('usage_hour')) {
-    await to.query(CREATE_USAGE_TABLE);
-  }
+  await copySchema(from, to, migrations);
   assertSame(await describeSchema(from), await describeSchema(to));
 
   // Disables triggers and foreign keys, so the order of the tables does not matter.

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { findMigrationsDir } from '../migrate.ts';
+import { findMigrationsDir } from '../migrations/prisma-migrations.ts';
 
 /** The programs of one major version of PostgreSQL. */
 export interface Installation {
