@@ -258,9 +258,9 @@ class VolumeBench {
     mkdirSync(path);
     chmodSync(path, 0o777);
     await this.#api('PUT', '/cluster/backup-schedule', {
-      place: { type: 'folder', path },
-      timing: { type: 'interval', everyMs: 86_400_000 },
-      keep: { last: 5 },
+      destination: { type: 'folder', path },
+      frequency: { type: 'interval', intervalMs: 86_400_000 },
+      retention: { last: 5 },
       passphrase: 'only for this benchmark',
       volumes: [this.#data.name],
     });

@@ -156,9 +156,9 @@ test.each(
 
 test('backups taken under load restore to a consistent database', async () => {
   await api('PUT', '/cluster/backup-schedule', {
-    place: { type: 'folder', path: join(folder, 'backups') },
-    timing: { type: 'interval', everyMs: 86_400_000 },
-    keep: { last: 1 },
+    destination: { type: 'folder', path: join(folder, 'backups') },
+    frequency: { type: 'interval', intervalMs: 86_400_000 },
+    retention: { last: 1 },
     passphrase: 'only for this test, of course',
     volumes: [VOLUME],
   });

@@ -39,7 +39,6 @@ import { UsageModule } from './http/usage/usage.module.ts';
 import { VolumesModule } from './http/volumes/volumes.module.ts';
 import { MaskingInterceptor } from './masking/masking.interceptor.ts';
 import { PartsModule, type AppParts } from './parts.module.ts';
-import { ReleasedNamesInterceptor } from './released-names.interceptor.ts';
 import { LongListInterceptor } from './request/long-list.interceptor.ts';
 import { ProblemFilter } from './request/problem.filter.ts';
 import { WebSocketModule } from './ws/ws.module.ts';
@@ -85,7 +84,6 @@ import { WebSocketModule } from './ws/ws.module.ts';
   providers: [
     { provide: APP_GUARD, useClass: AuthGuard },
     // Must be first, so that it also sees responses relayed from the leader.
-    { provide: APP_INTERCEPTOR, useClass: ReleasedNamesInterceptor },
     { provide: APP_INTERCEPTOR, useClass: MaskingInterceptor },
     { provide: APP_INTERCEPTOR, useClass: LeaderInterceptor },
     { provide: APP_INTERCEPTOR, useClass: LongListInterceptor },

@@ -527,9 +527,9 @@ networks:
       body: { data: data('2'), services: ['turned_a'] },
     });
     expect(first.services.map(({ spec }) => spec.name)).toEqual(['turned_a']);
-    expect(first.behind.map(({ name }) => name)).toEqual(['turned_b']);
+    expect(first.outdatedServices.map(({ name }) => name)).toEqual(['turned_b']);
     const second = await client.call('rotateSecret', { params, body: { services: ['turned_b'] } });
-    expect(second.behind).toEqual([]);
+    expect(second.outdatedServices).toEqual([]);
     const { items: reported } = await client.call('listEvents', { query: { target: 'turned_b' } });
     expect(reported.map(({ action }) => action)).toEqual(['service.updated', 'service.created']);
     await expect(client.call('rotateSecret', { params, body: {} })).rejects.toMatchObject({

@@ -37,9 +37,9 @@ afterEach(async () => {
 });
 
 const schedule = (path = dir, last = 3) => ({
-  place: { type: 'folder' as const, path, allowLocal: true },
-  timing: { type: 'interval' as const, everyMs: HOUR },
-  keep: { last },
+  destination: { type: 'folder' as const, path, allowLocal: true },
+  frequency: { type: 'interval' as const, intervalMs: HOUR },
+  retention: { last },
   // The fake nodes have no agents.
   volumes: 'none' as const,
   passphrase: PASSPHRASE,
@@ -56,7 +56,11 @@ const events = () =>
 
 test('a new schedule creates a readable backup immediately and never exposes the passphrase', async () => {
   const { item } = await admin.call('putBackupSchedule', { body: schedule() });
-  expect(item).toMatchObject({ place: { path: dir }, keep: { last: 3 }, nextAtMs: item.setAtMs + HOUR });
+  expect(item).toMatchObject({
+    destination: { path: dir },
+    retention: { last: 3 },
+    nextAtMs: item.setAtMs + HOUR,
+  });
   await until('the first backup is there', async () => (await completedBackups()).length === 1);
   const [backup] = await completedBackups();
   expect(readdirSync(dir)).toEqual([backup?.name, `${backup!.name}.status`]);
@@ -283,7 +287,7 @@ test('lists images that exist only on nodes in the backup', async () => {
 test('a bucket with versioning is accepted with a warning, and a backup survives transient errors', async () => {
   const s3 = new TinyS3();
   try {
-    const body = { ...schedule(), place: await s3.start() };
+    const body = { ...schedule(), destination: await s3.start() };
     expect(await admin.call('putBackupSchedule', { body })).not.toHaveProperty('warnings');
     s3.isVersioned = true;
     const { warnings } = await admin.call('putBackupSchedule', { body });
@@ -297,13 +301,13 @@ test('a bucket with versioning is accepted with a warning, and a backup survives
   }
 });
 
-test('a secondary bucket gets each backup, hides its key, and survives the request of a released client', async () => {
+test('a secondary bucket gets each backup, hides its key, and survives a request without it', async () => {
   const s3 = new TinyS3();
   try {
     const destination = await s3.start();
     await admin.call('putBackupSchedule', { body: { ...schedule(), drillIntervalMs: HOUR } });
     await expect(
-      admin.call('putSecondaryBackupDestination', { body: { destination: schedule(`${dir}/`).place } }),
+      admin.call('putSecondaryBackupDestination', { body: { destination: schedule(`${dir}/`).destination } }),
     ).rejects.toThrow(/must have another path/);
     await admin.call('putSecondaryBackupDestination', { body: { destination } });
     const { item } = await admin.call('putBackupSchedule', { body: schedule() });

@@ -63,16 +63,3 @@ test.each([2, 130])('a rotation records a deployment for each of %i services', a
     new Set(items.map(({ id }) => id)),
   );
 });
-
-test('records nothing while a manager is too old to continue a deployment', async () => {
-  const manager = {
-    raftId: 1,
-    addr: '127.0.0.1:2377',
-    level: 7,
-    isLeader: true,
-    reachability: 'reachable',
-  } as const;
-  cluster.commit((tx) => tx.patch('node', cluster.first.nodeId, { manager }));
-  expect((await deploy('old', 'services: {web: {image: web}}')).deploymentId).toBeUndefined();
-  await expect(get('old')).rejects.toThrow('old has no recorded deployment');
-});

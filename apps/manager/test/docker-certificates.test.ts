@@ -4,7 +4,7 @@ import { request, type IncomingMessage } from 'node:http';
 
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
-import { DOCKER_GATE_PATHS, FILTERS_PROJECTS_HEADER, type BodyOf, type Client } from '@skep/contract';
+import { DOCKER_GATE_PATHS, type BodyOf, type Client } from '@skep/contract';
 import { sendRequest } from '@skep/io/http';
 import type { Role } from '@skep/model';
 import { createApiToken } from '@skep/orchestrator/control/access';
@@ -182,11 +182,4 @@ test('open connections survive an election, but not a partition', async () => {
   expect([await authorize(headers, true), await authorize(headers, false)]).toEqual([503, 503]);
   cluster.elect(cluster.first);
   expect(await authorize(headers, false)).toBe(201);
-});
-
-test('once a project exists, an older swarmd can serve only administrators', async () => {
-  const [viewer, admin] = [await issue(root, { role: 'viewer' }), await issue(root, { name: 'admin' })];
-  cluster.commit((tx) => tx.create('project', { id: 'staging', name: 'staging' }));
-  const clients = [viewer.headers, { ...viewer.headers, [FILTERS_PROJECTS_HEADER]: '1' }, admin.headers];
-  expect(await Promise.all(clients.map((headers) => authorize(headers, false)))).toEqual([403, 201, 201]);
 });

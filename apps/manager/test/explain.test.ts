@@ -80,7 +80,7 @@ test('lists what each node lacks and suggests the smallest change', async () => 
     taskId: 'waits',
     chain: [{ taskId: 'waits', state: 'pending' }],
     placement: {
-      nodes: [{ id: cluster.first.nodeId, lacks: ['Does not satisfy node.labels.disk==nvme.'] }],
+      nodes: [{ id: cluster.first.nodeId, reasons: ['Does not satisfy node.labels.disk==nvme.'] }],
       change: "swarm service update --constraint-rm 'node.labels.disk==nvme' web",
     },
   });

@@ -31,7 +31,7 @@ import { ClusterBackups } from '@skep/controlplane/backups';
 import { PackageStore } from '@skep/controlplane/upgrades';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, newObjectId } from '@skep/kernel';
-import { defaultClusterSpec, type AuditHead, type HistoryEntry } from '@skep/model';
+import { DEFAULT_CLUSTER_SETTINGS, defaultClusterSpec, type AuditHead, type HistoryEntry } from '@skep/model';
 import type { SetReport } from '@skep/orchestrator';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import { updateNode } from '@skep/orchestrator/control/node';
@@ -48,9 +48,26 @@ import {
 
 import { filterRetainedTasks, type RetainedLogsFilter } from '@skep/wire';
 import { MANAGER_REPORT_PATH } from '../src/health/manager-reports.ts';
-import { historyCipherOf } from '../src/history/encryption-policy.ts';
+import { historyCipherOf } from '../src/history/cluster-cipher.ts';
 import type { HistoryCipher } from '../src/history/history-cipher.ts';
 import { FakeStream } from './fake-stream.ts';
+
+/** Features that need agents, registries or capacity are off. A test turns on those that it covers. */
+const SETTINGS = {
+  ...DEFAULT_CLUSTER_SETTINGS,
+  volumeFailover: true,
+  restrictLoopback: false,
+  publishIpv6: false,
+  portTakeoverDelayMs: 0,
+  strictNodeAddresses: false,
+  maskSensitiveValues: false,
+  logDriver: { name: 'json-file' },
+  portReadiness: false,
+  startFirst: false,
+  pinDigests: false,
+  historyRetentionMs: 0,
+  systemReserved: { nanoCpus: 0, memoryBytes: 0 },
+};
 
 const newId = (): string => newObjectId((count) => randomBytes(count));
 
@@ -85,7 +102,7 @@ export class FakeCluster {
           addressPools: ['10.0.0.0/8'],
           subnetPrefixLength: 24,
           dataPathPort: 4789,
-          deployerRights: [],
+          ...SETTINGS,
         },
         { newId },
       );
@@ -398,7 +415,6 @@ export class FakeManager implements ControlPlane {
 
   /** Set by tests that have volumes. */
   volumes: NodeVolumes = {
-    list: () => Promise.resolve([]),
     save: () => {
       throw new SwarmError('not_found', 'no such volume');
     },

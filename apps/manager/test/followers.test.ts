@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
-import { BASE_PERMISSIONS, CLIENT_VERSION_HEADER, PERMISSIONS, ROLE_LIST_PERMISSIONS } from '@skep/contract';
+import { PERMISSIONS } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import type { Node } from '@skep/model';
 
@@ -82,28 +82,15 @@ test('a write without `rev` in its body also names the log index that the follow
   expect(closed.headers.get('x-skep-rev')).toBe(String(cluster.logIndex));
 });
 
-test.each([
-  ['a client without a version', {}, BASE_PERMISSIONS],
-  ['the 0.1.0 client with its version', { [CLIENT_VERSION_HEADER]: '0.1.0' }, BASE_PERMISSIONS],
-  [
-    'the 0.2.0 client with its version',
-    { [CLIENT_VERSION_HEADER]: '0.2.0' },
-    PERMISSIONS.filter((name) => ROLE_LIST_PERMISSIONS.includes(name)),
-  ],
-  ['a client with a version', { [CLIENT_VERSION_HEADER]: '0.3.0' }, PERMISSIONS],
-  ['the console', { 'x-requested-with': 'console' }, PERMISSIONS],
-])(
-  '%s gets the permission names that it supports, in local and forwarded requests',
-  async (_name, own, permissions) => {
-    const headers = { ...(await leader.bearer('admin')), ...own };
-    const expected = { permissions, allPermissions: PERMISSIONS };
-    expect((await follower.request('GET', '/api/v1/me', { headers })).json).toMatchObject(expected);
-    expect((await follower.request('POST', '/api/v1/session/extend', { headers })).json).toMatchObject(
-      expected,
-    );
-    expect(cluster.managers[1]!.forwarded).toHaveLength(1);
-  },
-);
+test('a client gets all of its permissions, in local and forwarded requests', async () => {
+  const headers = await leader.bearer('admin');
+  const expected = { permissions: PERMISSIONS, allPermissions: PERMISSIONS };
+  expect((await follower.request('GET', '/api/v1/me', { headers })).json).toMatchObject(expected);
+  expect((await follower.request('POST', '/api/v1/session/extend', { headers })).json).toMatchObject(
+    expected,
+  );
+  expect(cluster.managers[1]!.forwarded).toHaveLength(1);
+});
 
 test("passes the leader's errors through unchanged", async () => {
   const headers = await leader.bearer('deployer');
@@ -120,7 +107,7 @@ test("passes the leader's errors through unchanged", async () => {
 
 test('names the leader to upgrade if it does not support a request', async () => {
   const headers = await leader.bearer('deployer');
-  const problem = { code: 'not_found', detail: 'no such address; GET /api/v1/openapi.json lists them' };
+  const problem = { code: 'not_found', detail: 'unknown API route', details: { reason: 'unknown_route' } };
   const body = Buffer.from(JSON.stringify(problem));
   cluster.managers[1]!.forward = () => Promise.resolve({ status: 404, headers: {}, body });
   const response = await follower.request('POST', '/api/v1/secrets/s/rotate', {

@@ -1,9 +1,8 @@
 import dns from 'node:dns/promises';
 
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
-import type { Client } from '@skep/contract';
+import type { BodyOf, Client } from '@skep/contract';
 import type { HostPermission, ServiceSpec } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
@@ -44,13 +43,8 @@ const REFUSAL =
   'web mounts host path /srv/data, which requires the permission host.paths: ask an administrator to make this change, ' +
   'or grant it to deployers with "swarm update --deployer-permissions host.paths"';
 
-/** Makes the cluster look like one that an earlier version created. */
-function simulateOldCluster(): void {
-  cluster.commit((tx) => tx.patch('cluster', requireCluster(tx).id, { deployerRights: undefined }));
-}
-
 const grant = (...permissions: HostPermission[]): Promise<unknown> =>
-  admin.call('patchCluster', { body: { deployerRights: permissions } });
+  admin.call('patchCluster', { body: { deployerPermissions: permissions } });
 
 /** Returns `ok` or the error message. */
 const outcome = (response: Promise<unknown>): Promise<string> =>
@@ -126,25 +120,39 @@ describe('in a new cluster', () => {
   });
 });
 
-describe('in a cluster created by an earlier version', () => {
-  beforeEach(simulateOldCluster);
+describe('after the permissions of deployers were revoked', () => {
+  const stack = { stack: 'shop' };
+  const source = (image: string, path = '/srv/data'): string =>
+    `services: {web: {image: ${image}, cap_add: [NET_ADMIN], volumes: ["${path}:/data"]}}`;
 
-  test('allows existing kinds of host access but not privileged mode', async () => {
-    for (const [index, spec] of [WITH_PATH, WITH_CAPABILITY, WITH_NETWORK].entries()) {
-      const body = { ...spec, name: `web${String(index)}` };
-      expect(await outcome(deployer.call('createService', { body }))).toBe('ok');
-    }
-    expect(await outcome(deployer.call('createService', { body: PRIVILEGED }))).toBe(
-      'web runs privileged, which requires the permission host.privileges: ask an administrator to make this change, or grant it ' +
-        'to deployers with "swarm update --deployer-permissions host.paths,host.privileges,host.network"',
-    );
-    await deployer.call('putService', { params: { service: 'web0' }, body: { ...web(), name: 'web0' } });
-    expect(await outcome(operator.call('rollbackService', { params: { service: 'web0' } }))).toBe('ok');
+  beforeEach(async () => {
+    await grant('host.paths', 'host.privileges', 'host.network');
   });
 
-  test('host access can be revoked', async () => {
+  test.each([WITH_PATH, WITH_CAPABILITY, WITH_NETWORK])(
+    'a deployer updates, scales, restarts and rolls back a service that has host access',
+    async (spec) => {
+      await deployer.call('createService', { body: spec });
+      await grant();
+      const body = { task: { container: { image: 'other' } } };
+      expect(await outcome(deployer.call('patchService', { params, body }))).toBe('ok');
+      expect(await outcome(deployer.call('rollbackService', { params }))).toBe('ok');
+      expect(await outcome(deployer.call('scaleService', { params, body: { replicas: 2 } }))).toBe('ok');
+      expect(await outcome(deployer.call('restartService', { params }))).toBe('ok');
+      expect(await outcome(deployer.call('createService', { body: { ...spec, name: 'copy' } }))).toMatch(
+        /^copy .* requires the permission/,
+      );
+    },
+  );
+
+  test('a deployer redeploys and rolls back a stack that has host access, but cannot add any', async () => {
+    const deploy = (body: BodyOf<'deployStack'>): Promise<string> =>
+      outcome(deployer.call('deployStack', { params: stack, body }));
+    expect(await deploy({ source: source('one') })).toBe('ok');
     await grant();
-    expect(await outcome(deployer.call('createService', { body: WITH_PATH }))).toBe(REFUSAL);
+    expect(await deploy({ source: source('two') })).toBe('ok');
+    expect(await deploy({ revision: 1 })).toBe('ok');
+    expect(await deploy({ source: source('two', '/etc') })).toMatch(/mounts host path \/etc, which requires/);
   });
 });
 
@@ -164,9 +172,11 @@ describe('deployer permissions setting', () => {
   test('is visible to all roles, changed only by administrators, and audited', async () => {
     await grant('host.paths', 'host.network', 'host.paths');
     const viewer = server.client(await server.bearer('viewer'));
-    expect(await viewer.call('getCluster')).toMatchObject({ deployerRights: ['host.network', 'host.paths'] });
+    expect(await viewer.call('getCluster')).toMatchObject({
+      deployerPermissions: ['host.network', 'host.paths'],
+    });
     await expect(
-      deployer.call('patchCluster', { body: { deployerRights: ['host.privileges'] } }),
+      deployer.call('patchCluster', { body: { deployerPermissions: ['host.privileges'] } }),
     ).rejects.toMatchObject({ code: 'permission_denied' });
     const details = cluster.first
       .historyAfter(0)
@@ -177,11 +187,11 @@ describe('deployer permissions setting', () => {
   test('survives other updates and accepts only known permissions', async () => {
     await grant('host.paths');
     await admin.call('patchCluster', { body: { orchestration: { taskHistoryRetentionLimit: 2 } } });
-    expect((await admin.call('getCluster')).deployerRights).toEqual(['host.paths']);
-    for (const deployerRights of [['host.path'], null, 'host.paths']) {
-      await expect(admin.call('patchCluster', { body: { deployerRights } })).rejects.toMatchObject({
+    expect((await admin.call('getCluster')).deployerPermissions).toEqual(['host.paths']);
+    for (const deployerPermissions of [['host.path'], null, 'host.paths']) {
+      await expect(admin.call('patchCluster', { body: { deployerPermissions } })).rejects.toMatchObject({
         code: 'invalid_argument',
-        fields: [{ path: expect.stringMatching(/^deployerRights/) as string }],
+        fields: [{ path: expect.stringMatching(/^deployerPermissions/) as string }],
       });
     }
   });

@@ -457,12 +457,6 @@ test('a prune rejects a volume that a service without tasks, or its rollback, ha
   ]);
 });
 
-test('disk usage names a node that is too old, instead of counting it as empty', async () => {
-  handlers = { one: () => [] };
-  const usage = await leader.local().call('getDiskUsage', { query: { node: ['one'] } });
-  expect(usage).toMatchObject({ items: [], missing: [{ node: 'one', code: 'version' }] });
-});
-
 /** Simulates a node with one file. */
 function stubFileStreams(file: { content: Buffer; loseNode?: () => void }): void {
   cluster.managers[1]!.streams = (request) => {

@@ -8,7 +8,6 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { SearchTarget } from '../src/ws/log-search-node.ts';
 import { LogSearch, type Search } from '../src/ws/log-search.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { FakeStream } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 afterEach(() => {
@@ -26,17 +25,6 @@ function node(
     tasks: [{ id: name, service: 'web', slot: 1, nodeId: name, node: name, version: 1 }],
     stream,
     search: () => (error === undefined ? Promise.resolve(stream) : Promise.reject(error)),
-    read: () => {
-      const lines = new FakeStream();
-      lines.emit({
-        type: 'lines',
-        taskId: name,
-        nodeId: name,
-        lines: [{ tsNs: '4', stream: 'stdout', text: 'old' }],
-      });
-      lines.end();
-      return Promise.resolve(lines);
-    },
     report: (fromNs, times, rest) => {
       const lines = times.map(
         (tsNs) =>
@@ -121,17 +109,8 @@ describe('log search', () => {
       good: 'unreadable',
       silent: 'unreachable',
       unavailable: 'unreachable',
-      unimplemented: 'outdated',
       resource_exhausted: 'busy',
     });
-  });
-
-  test('shows the last lines of an older node if there is no filter', async () => {
-    const { done, times, page } = run([node('old', new SwarmError('unimplemented', 'too old'))], {
-      filter: {},
-    });
-    await done;
-    expect([times(), page()]).toMatchObject([['4'], { gaps: [] }]);
   });
 
   test('stops on the nodes when the client goes away', async () => {

@@ -1,7 +1,7 @@
 import { until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-import { ENDPOINTS, MASKED_VALUE, STREAM_TOPICS, withStandardNames, type Endpoint } from '@skep/contract';
+import { ENDPOINTS, MASKED_VALUE, STREAM_TOPICS, type Endpoint } from '@skep/contract';
 import { SESSION_LEVEL_LABEL, type Service, type TaskStatus } from '@skep/model';
 
 import { HistoryReader } from '../src/history/history-reader.ts';
@@ -162,8 +162,7 @@ async function leakingReads(headers: Record<string, string>): Promise<string[]> 
       const path = endpoint.path.replace(/:(\w+)/g, (_, name: string) => names[name] ?? 'self');
       const { text, status, json } = await follower.request('GET', `/api/v1${path}`, { headers });
       if (status === 200) {
-        const standard = withStandardNames(endpoint.response, json);
-        expect(endpoint.response.safeParse(standard).error, operation).toBeUndefined();
+        expect(endpoint.response.safeParse(json).error, operation).toBeUndefined();
       }
       if (FORMS.test(text)) {
         leaks.add(operation);

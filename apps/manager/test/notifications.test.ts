@@ -24,7 +24,7 @@ import { TestApiServer } from './test-api-server.ts';
 
 type Channel = CallInput<'putNotificationChannel'>['body'];
 const PASSWORD = 'correct horse battery';
-const filter = { least: 'info', language: 'en' } as const;
+const filter = { minSeverity: 'info', language: 'en' } as const;
 const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Uint8Array(count));
 
 /** Webhook receiver on loopback. */
@@ -178,13 +178,16 @@ describe('notification channel API', () => {
 
   test('signs webhook requests and never reveals the URL', async () => {
     const url = `${hook.url}/T0/secret-part`;
-    const signWith = 'a signing key';
-    const { item } = await put({ place: { type: 'webhook', form: 'json', url, signWith }, ...filter });
-    expect(item.place).toEqual({ type: 'webhook', form: 'json', host: new URL(url).host });
+    const signingKey = 'a signing key';
+    const { item } = await put({
+      destination: { type: 'webhook', format: 'json', url, signingKey },
+      ...filter,
+    });
+    expect(item.destination).toEqual({ type: 'webhook', format: 'json', host: new URL(url).host });
     await sendTest();
     const [{ body, signature, path } = { body: '', signature: '', path: '' }] = hook.got;
     expect(path).toBe('/T0/secret-part');
-    expect(signature).toBe(`sha256=${createHmac('sha256', signWith).update(body).digest('hex')}`);
+    expect(signature).toBe(`sha256=${createHmac('sha256', signingKey).update(body).digest('hex')}`);
     expect(JSON.parse(body)).toMatchObject({
       version: 1,
       status: 'info',
@@ -194,7 +197,7 @@ describe('notification channel API', () => {
       title: 'Test notification for team',
     });
     // Omitted credentials keep their values.
-    await put({ place: { type: 'webhook', form: 'slack' }, ...filter, language: 'fr' });
+    await put({ destination: { type: 'webhook', format: 'slack' }, ...filter, language: 'fr' });
     await sendTest();
     expect(hook.got[1]).toMatchObject({ path: '/T0/secret-part', signature: expect.any(String) as string });
     expect(JSON.parse(hook.got[1]?.body ?? '')).toEqual({
@@ -222,7 +225,7 @@ describe('notification channel API', () => {
     ['redirect', /redirects to 127\.0\.0\.1:\d+: redirects are not followed, so use the final URL/],
   ] as const)('explains the error when a webhook responds with %s', async (mode, expected) => {
     hook.behaviour = mode;
-    await put({ place: { type: 'webhook', form: 'discord', url: hook.url }, ...filter });
+    await put({ destination: { type: 'webhook', format: 'discord', url: hook.url }, ...filter });
     await expect(sendTest()).rejects.toThrow(expected);
     expect(hook.got).toHaveLength(1);
     const { items } = await admin.call('listNotificationChannels', {});
@@ -232,7 +235,7 @@ describe('notification channel API', () => {
   test('redacts the URL from a response that echoes it', async () => {
     hook.behaviour = 'repeat';
     const url = `${hook.url}/services/T0/secret-part?token=another%20key`;
-    await put({ place: { type: 'webhook', form: 'slack', url }, ...filter });
+    await put({ destination: { type: 'webhook', format: 'slack', url }, ...filter });
     await expect(sendTest()).rejects.toThrow(
       /returned HTTP 404 \(Cannot POST \/…\/T0\/…\?…=…\): create a new/,
     );
@@ -268,23 +271,25 @@ describe('notification channel API', () => {
         to: ['ops@example.com'],
         caPem: tls.cert.toString(),
       };
-      await expect(put({ place, ...filter })).rejects.toThrow(/place\.password is required for skep/);
+      await expect(put({ destination: place, ...filter })).rejects.toThrow(
+        /place\.password is required for skep/,
+      );
       await expect(
-        put({ place: { ...place, security: 'none', password: PASSWORD }, ...filter }),
+        put({ destination: { ...place, security: 'none', password: PASSWORD }, ...filter }),
       ).rejects.toThrow(/password is not sent in plaintext/);
-      await put({ place: { ...place, password: PASSWORD }, ...filter });
+      await put({ destination: { ...place, password: PASSWORD }, ...filter });
       await sendTest();
       expect(mails[0]).toMatch(/^Subject: \[test\] Test notification for team\r$/m);
       expect(mails[0]).toMatch(/^To: ops@example\.com\r$/m);
       // The stored password is sent only to its own server.
-      await put({ place, ...filter });
-      await expect(put({ place: { ...place, username: 'eve' }, ...filter })).rejects.toThrow(
+      await put({ destination: place, ...filter });
+      await expect(put({ destination: { ...place, username: 'eve' }, ...filter })).rejects.toThrow(
         /place\.password/,
       );
-      await put({ place: { ...place, password: 'another' }, ...filter });
+      await put({ destination: { ...place, password: 'another' }, ...filter });
       await expect(sendTest()).rejects.toThrow(/rejected the credentials of skep: 535/);
       const { caPem: _ca, ...untrusted } = place;
-      await put({ place: { ...untrusted, password: PASSWORD }, ...filter });
+      await put({ destination: { ...untrusted, password: PASSWORD }, ...filter });
       await expect(sendTest()).rejects.toThrow(/certificate of .* is not trusted/);
       expect(mails).toHaveLength(1);
     } finally {
@@ -324,7 +329,7 @@ describe('notification channel API', () => {
     const follower = await TestApiServer.start(cluster.managers[1]!);
     try {
       const client = follower.client(await apiServer.bearer('admin'));
-      const body: Channel = { place: { type: 'webhook', form: 'json', url: hook.url }, ...filter };
+      const body: Channel = { destination: { type: 'webhook', format: 'json', url: hook.url }, ...filter };
       await client.call('putNotificationChannel', { params: { channel: 'team' }, body });
       await client.call('testNotificationChannel', { params: { channel: 'team' } });
       expect((await client.call('listNotificationChannels', {})).items[0]?.sentAtMs).toBeGreaterThan(0);
@@ -370,7 +375,7 @@ test('a node failure fires once and resolves once across a failover', async () =
   };
   cluster.commit((tx) => {
     const destination = { type: 'webhook', format: 'json', url: hook.url } as const;
-    const body = { destination, minSeverity: filter.least, language: filter.language };
+    const body = { destination, minSeverity: filter.minSeverity, language: filter.language };
     setNotificationChannel(
       tx,
       toStoredChannel(requireCluster(tx), body, { name: 'team', setAtMs: 1, randomBytes }),

@@ -6,7 +6,7 @@ import { isFirstTier, testSize } from '@skep/kernel/testing';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { ENDPOINTS, Problem, withStandardNames, type Endpoint, type Operation } from '@skep/contract';
+import { ENDPOINTS, Problem, type Endpoint, type Operation } from '@skep/contract';
 import { parseGitAddress } from '@skep/controlplane/gitops';
 
 import { FakeCluster } from './fake-cluster.ts';
@@ -115,7 +115,7 @@ async function send(endpoint: Endpoint, { refs, query, body }: FuzzRequest): Pro
   }
   expect(response.status).toBe(endpoint.status);
   if (response.status !== 204) {
-    const parsed = endpoint.response.safeParse(withStandardNames(endpoint.response, response.json));
+    const parsed = endpoint.response.safeParse(response.json);
     expect(parsed.error?.issues ?? []).toEqual([]);
   }
   return true;

@@ -147,16 +147,6 @@ test('distinguishes a closed, a taken-over and an ended session', async () => {
   expect(await gone.frame('err')).toMatchObject({ code: 'not_found' });
 });
 
-test('falls back to a plain exec on an older node', async () => {
-  setLevel('5');
-  const socket = await open(leader, await leader.bearer('deployer'));
-  expect(requests[0]).not.toHaveProperty('shell');
-  expect(await socket.frame('started')).not.toHaveProperty('session');
-  const late = await leader.socket('/tasks/t1/exec', await leader.bearer('deployer')).open();
-  late.send({ t: 'start', resume: { session: 's1', seen: 0 } });
-  expect(await late.frame('err')).toMatchObject({ code: 'unavailable' });
-});
-
 test('resuming a session of an ended task returns its last output, and a new session is rejected', async () => {
   const bearer = await leader.bearer('deployer');
   cluster.commit((tx) => {

@@ -99,7 +99,7 @@ describe('TOTP', () => {
     const { secret } = await enroll();
     const response = await signIn();
     expectPrompt(response, 'verify');
-    expect(response.text).toContain('of version 0.4.0 or later');
+    expect(response.text).toContain('swarm login');
     expect((await signIn({ code: codeOf(secret), password: 'wrong' })).text).not.toContain('secondFactor');
     expect((await signIn({ code: codeOf(secret, 2) })).text).toContain('the code is wrong');
     sessionOf(await signIn({ code: codeOf(secret, -1).replace(/^.../, '$& ') }));

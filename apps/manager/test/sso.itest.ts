@@ -406,14 +406,6 @@ describe('administration', () => {
     await configure({ issuer: `${provider.issuer.replace('localhost', 'LOCALHOST')}/` });
     expect((await me(session)).status).toBe(200);
   });
-
-  test('is refused while a manager is too old', async () => {
-    const { nodeId } = cluster.managers[1]!;
-    cluster.commit((tx) =>
-      tx.patch('node', nodeId, { manager: { ...tx.get('node', nodeId)!.manager!, level: 7 } }),
-    );
-    await expect(configure({ displayName: 'Company' })).rejects.toThrow('require a newer version');
-  });
 });
 
 describe('CLI login', () => {

@@ -138,7 +138,7 @@ test('each use of the secret is audited with its host, and polls without a new c
     cluster.first
       .historyAfter(0)
       .flatMap(({ record }) => (record.type === 'audit' && record.action === 'secret.use' ? [record] : []));
-  const polledAt = async () => (await gitStatus()).lookedAtMs;
+  const polledAt = async () => (await gitStatus()).lastPollAtMs;
   for (let poll = 0; poll < 2; poll += 1) {
     const before = await polledAt();
     await callWebhook({ 'x-gitlab-token': webhook.secret });
@@ -186,7 +186,7 @@ test('a git server on the loopback needs host.network, except in an upgraded clu
   expect(server.requests).toHaveLength(requests);
   // An administrator chose this stack's address.
   await deployer.call('lookAtStackGit', { params });
-  await admin.call('patchCluster', { body: { deployerRights: ['host.network'] } });
+  await admin.call('patchCluster', { body: { deployerPermissions: ['host.network'] } });
   await plan();
 });
 
@@ -224,8 +224,8 @@ test('validates setting changes and deploys with the permissions of the last edi
   );
   expect((await gitStatus()).ref).toBeUndefined();
   const temporary = leader.client(await leader.bearer('deployer'));
-  const { item } = await temporary.call('updateStackGit', { params, body: { everyMs: 60_000 } });
-  expect(item).toMatchObject({ everyMs: 60_000, nextLookAtMs: item.lookedAtMs! + 60_000 });
+  const { item } = await temporary.call('updateStackGit', { params, body: { pollIntervalMs: 60_000 } });
+  expect(item).toMatchObject({ pollIntervalMs: 60_000, nextPollAtMs: item.lastPollAtMs! + 60_000 });
   const token = cluster.first.view((tx) => tx.list('apiToken').find(({ name }) => name === item.setBy)!);
   await leader.local().call('removeToken', { params: { token: token.id } });
   server.commit({ 'deploy/.env': 'TAG=4\n' }, 'Too late');

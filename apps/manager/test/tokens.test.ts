@@ -45,29 +45,17 @@ describe('metrics role', () => {
     expect([status, text]).toEqual([400, expect.stringContaining('only API tokens')]);
   });
 
-  test('is reported by name only to clients that support it', async () => {
+  test('is reported by name', async () => {
     const [metrics, headers] = [await leader.bearer('metrics'), await leader.bearer()];
-    const legacy = { role: 'viewer', actualRole: 'metrics' };
     expect((await leader.request('GET', '/api/v1/tokens?name=metrics', { headers })).json).toMatchObject({
-      items: [legacy],
+      items: [{ role: 'metrics' }],
     });
     expect((await leader.request('GET', '/api/v1/me', { headers: metrics })).json).toMatchObject({
-      ...legacy,
-      permissions: [],
+      role: 'metrics',
+      permissions: ['metrics.read'],
     });
-    expect((await leader.request('GET', '/api/v1/roles', { headers })).text).not.toContain('metrics');
+    expect((await leader.request('GET', '/api/v1/roles', { headers })).text).toContain('"metrics"');
     expect((await leader.local().call('listTokens', {})).items.map(({ role }) => role)).toContain('metrics');
-  });
-
-  test('and masking require that every manager is upgraded', async () => {
-    const manager = { raftId: 2, addr: '127.0.0.1:2378', reachability: 'reachable', level: 6 };
-    cluster.commit((tx) => tx.patch('node', cluster.managers[1]!.nodeId, { manager: manager as never }));
-    await expect(leader.token('metrics')).rejects.toThrow(
-      'newer version of Skep on all managers: upgrade manager-2',
-    );
-    await expect(
-      leader.local().call('patchCluster', { body: { maskSensitiveValues: true } }),
-    ).rejects.toThrow('newer version of Skep on all managers');
   });
 });
 

@@ -54,7 +54,7 @@ test('an administrator uploads a package through a follower, then plans, starts 
       body: { sizeBytes: file.length, offset, data: file.subarray(offset, end).toString('base64') },
     });
   const body = { packages: [digest] };
-  expect(await upload(0, 50)).toEqual({ receivedBytes: 50, heldBytes: 50 });
+  expect(await upload(0, 50)).toEqual({ receivedBytes: 50 });
   await expect(admin.call('planUpgrade', { body })).rejects.toThrow('does not have the package');
   expect(await upload(50, file.length)).toMatchObject({ package: { version: '0.2.0', kind: 'tar' } });
 
@@ -69,7 +69,7 @@ test('an administrator uploads a package through a follower, then plans, starts 
   const { item } = await operator.call('getUpgrade');
   expect(item).toMatchObject({
     state: 'running',
-    nodes: [{ name: 'worker-1', step: 'waiting', version: '0.1.0', wanted: '0.2.0' }],
+    nodes: [{ name: 'worker-1', step: 'waiting', version: '0.1.0', targetVersion: '0.2.0' }],
   });
   await expect(admin.call('resumeUpgrade')).rejects.toMatchObject({ code: 'failed_precondition' });
   expect((await admin.call('cancelUpgrade')).item.state).toBe('cancelled');

@@ -77,11 +77,11 @@ test("every manager serves the leader's usage, and omits unknown values", async 
       state: 'ready',
       tasks: 3,
       memoryReservedBytes: 3 * 2 ** 22,
-      use: { cpus: 4, cpusUsed: 1.5, memoryBytes: 1000, memoryUsedBytes: 750, diskUsedBytes: 400 },
+      usage: { cpus: 4, cpusUsed: 1.5, memoryBytes: 1000, memoryUsedBytes: 750, diskUsedBytes: 400 },
     },
     { name: 'manager-2', tasks: 0 },
   ]);
-  expect(items[0]?.use).not.toHaveProperty('load1');
+  expect(items[0]?.usage).not.toHaveProperty('load1');
   expect(items[1]).not.toHaveProperty('use');
 });
 
@@ -92,8 +92,8 @@ test('the usage of a service is the sum of its measured running tasks', async ()
     ['web', 3, 2],
   ]);
   expect(items[0]).not.toHaveProperty('use');
-  expect(items[1]?.use).toMatchObject({ cpusUsed: 0.5, memoryUsedBytes: 40, pids: 3 });
-  expect(items[1]?.use).not.toHaveProperty('sentBytesPerSecond');
+  expect(items[1]?.usage).toMatchObject({ cpusUsed: 0.5, memoryUsedBytes: 40, pids: 3 });
+  expect(items[1]?.usage).not.toHaveProperty('sentBytesPerSecond');
 });
 
 test('filters tasks and sorts them by any metric', async () => {

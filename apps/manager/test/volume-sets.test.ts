@@ -104,7 +104,7 @@ test('the metrics have the state of standbys on every manager, and their lag on 
   expect(await scrape(leader)).toContain(`skep_volume_standby_lag_seconds{${labels},node="host-b"} 2.4995`);
 });
 
-test('the promotion of a healthy set is a switchover, which released clients read as a move', async () => {
+test('the promotion of a healthy set is a switchover, listed as a move', async () => {
   const { item } = await api.call('promoteVolume', { body: { volume: 'data' } });
   expect(item).toMatchObject({ type: 'move', set: { id: SET, kind: 'switchover' }, services: ['db'] });
   expect((await api.call('listVolumeSets', {})).items[0]?.transfer?.id).toBe(item.id);

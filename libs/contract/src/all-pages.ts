@@ -1,9 +1,6 @@
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 import { isRecord } from '@skep/kernel/json';
 
-/** The manager's maximum page size. */
-const PAGE_SIZE = 10_000;
-
 interface Page<T> {
   readonly items: readonly T[];
   readonly next?: string | undefined;
@@ -52,18 +49,4 @@ function mergePages(first: Page<unknown>, { items, next, missing = [] }: Page<un
     next,
     ...(added.length === 0 ? {} : { missing: [...known, ...added] }),
   };
-}
-
-/** Returns the items of all pages that `read` fetches. It is part of the released client; `Client.call` does not need it. */
-export async function allPages<T>(
-  read: (paging: { readonly limit: number; readonly cursor?: string }) => Promise<Page<T>>,
-): Promise<readonly T[]> {
-  const items: T[] = [];
-  let cursor: string | undefined;
-  do {
-    const page = await read({ limit: PAGE_SIZE, ...(cursor === undefined ? {} : { cursor }) });
-    page.items.forEach((item) => items.push(item));
-    cursor = page.next;
-  } while (cursor !== undefined);
-  return items;
 }

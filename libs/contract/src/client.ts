@@ -1,17 +1,15 @@
-import { SwarmError, VERSION, isDeepEqual, tryParseJson } from '@skep/kernel';
+import { SwarmError, VERSION, tryParseJson } from '@skep/kernel';
 
 import { followPages } from './all-pages.ts';
 import { API_PREFIX } from './api-prefix.ts';
-import type { BodyOf, Endpoints, Operation, ParamsOf, QueryOf, ResponseOf } from './endpoints.ts';
+import type { BodyOf, Operation, ParamsOf, QueryOf, ResponseOf } from './endpoints.ts';
 import { outlineOf, type Outline } from './outline.ts';
 import { checkMessage } from './parse-message.ts';
-import type { WithBothNames, WithReleasedNames } from './released-types.ts';
 import type { Endpoint, Method } from './schemas/endpoint.ts';
 import { fromProblem } from './schemas/problem.ts';
-import { rename, withReleasedNames } from './schemas/renamed-fields.ts';
 import { MISMATCH, readShape } from './shape.ts';
 
-/** Request header with the version of the client. A client that sends it accepts permission names that it does not know. */
+/** Request header with the version of the client. Without it, a manager of the previous release omits permissions and roles. */
 export const CLIENT_VERSION_HEADER = 'x-skep-client-version';
 
 /** Request header that selects how current a read must be. */
@@ -55,15 +53,13 @@ type Part<Name extends string, T> = undefined extends T
 
 export type CallInput<O extends Operation> = Part<'params', ParamsOf<O>> &
   Part<'query', QueryOf<O>> &
-  Part<'body', BodyOf<O> | WithReleasedNames<Endpoints[O]['body'], BodyOf<O>>> & {
+  Part<'body', BodyOf<O>> & {
     readonly headers?: Readonly<Record<string, string>>;
     readonly signal?: AbortSignal;
   };
 
 type CallArguments<O extends Operation> =
   EmptyObject extends CallInput<O> ? [input?: CallInput<O>] : [input: CallInput<O>];
-
-type CallResult<O extends Operation> = WithBothNames<Endpoints[O]['response'], ResponseOf<O>>;
 
 /** Typed client for every operation in `ENDPOINTS`: `client.call('scaleService', {params, body})`. */
 export interface Client {
@@ -73,7 +69,7 @@ export interface Client {
    * `data_loss` if the response lacks a required field or has a field of another type. Keys, enum values and union
    * members that a newer manager added are returned unchanged, so callers need a default case for them.
    */
-  call<O extends Operation>(operation: O, ...input: CallArguments<O>): Promise<CallResult<O>>;
+  call<O extends Operation>(operation: O, ...input: CallArguments<O>): Promise<ResponseOf<O>>;
 }
 
 interface AnyInput {
@@ -88,33 +84,17 @@ interface AnyInput {
 export function createClient(transport: Transport, headers: Readonly<Record<string, string>> = {}): Client {
   async function send(operation: Operation, request: AnyInput): Promise<unknown> {
     const endpoint = outlineOf(operation);
-    let response = await transport(toHttpRequest(endpoint, request, headers));
-    if (hasUnknownKey(response)) {
-      // A manager before 0.3.0 knows only the released names. It has rejected the request, so a retry is safe.
-      const { ENDPOINTS } = await import('./endpoints.ts');
-      const body = withReleasedNames(ENDPOINTS[operation].body, request.body);
-      if (!isDeepEqual(body, request.body)) {
-        response = await transport(toHttpRequest(endpoint, { ...request, body }, headers));
-      }
-    }
-    return rename(endpoint.renamedInResponse, await fromHttpResponse(operation, endpoint, response), 'both');
+    return fromHttpResponse(operation, endpoint, await transport(toHttpRequest(endpoint, request, headers)));
   }
   return {
-    async call<O extends Operation>(operation: O, ...[input]: CallArguments<O>): Promise<CallResult<O>> {
+    async call<O extends Operation>(operation: O, ...[input]: CallArguments<O>): Promise<ResponseOf<O>> {
       const request: AnyInput = input ?? {};
       const body = await followPages(operation, request.query ?? {}, (paging) =>
         send(operation, { ...request, query: { ...request.query, ...paging } }),
       );
-      return body as CallResult<O>;
+      return body as ResponseOf<O>;
     },
   };
-}
-
-function hasUnknownKey({ status, body }: HttpResponse): boolean {
-  return (
-    status === 400 &&
-    fromProblem(status, tryParseJson(body)).fields.some(({ code }) => code === 'unknown_key')
-  );
 }
 
 /** Builds the HTTP request for an operation. */
@@ -176,7 +156,7 @@ async function fromHttpResponse(
   if (endpoint.status === 204) {
     return undefined;
   }
-  const body = rename(endpoint.renamedInResponse, tryParseJson(response.body), 'standard');
+  const body = tryParseJson(response.body);
   const excerpt = excerptOf(body);
   const known = readShape(endpoint.response, excerpt);
   if (known !== MISMATCH) {

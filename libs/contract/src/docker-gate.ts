@@ -19,15 +19,15 @@ export const DOCKER_GATE_PATHS = {
 } as const;
 
 /**
- * swarmd acts for a client with `Authorization: Certificate <SHA-256>`. An older manager rejects this scheme, whereas it would
- * ignore a new header and treat the request as root's.
+ * swarmd acts for a client with `Authorization: Certificate <SHA-256>`. Without that header, a request on the local
+ * socket is root's.
  */
 export const CERTIFICATE_SCHEME = 'Certificate';
 
 /** The address of the client. swarmd removes this header from the requests that it proxies from `skep.sock`. */
 export const CLIENT_ADDRESS_HEADER = 'x-skep-from';
 
-/** swarmd sends this header if it applies {@link DockerProjects}. An older one would show the objects of all projects. */
+/** swarmd sends this header if it applies {@link DockerProjects}. A manager of the previous release requires it. */
 export const FILTERS_PROJECTS_HEADER = 'x-skep-filters-projects';
 
 export const DockerServerSettings = z.object({

@@ -11,7 +11,7 @@ export const HostStatus = z.object({
   nodeAddr: z.string().exactOptional(),
   error: z.string().exactOptional(),
   conditions: z.array(ObservedCondition).readonly().exactOptional(),
-  /** Whether the node has a session with the leader. Older versions do not report this and `networkProblems`. */
+  /** Whether the node has a session with the leader. */
   isConnected: z.boolean().exactOptional(),
   certificateProblem: z.string().exactOptional(),
   networkProblems: z.array(z.string()).readonly().exactOptional(),
@@ -19,7 +19,7 @@ export const HostStatus = z.object({
     .array(z.object({ nodeId: z.string(), addr: z.string() }))
     .readonly()
     .exactOptional(),
-  /** The ports for cluster traffic. Absent outside a cluster, and in older versions. */
+  /** The ports for cluster traffic. Absent outside a cluster. */
   ports: z.object({ manager: z.number(), dataPath: z.number(), image: z.number() }).exactOptional(),
   /** Only after a join. */
   warnings: z.array(z.string()).exactOptional(),

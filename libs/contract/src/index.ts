@@ -1,4 +1,3 @@
-export { allPages } from './all-pages.ts';
 export {
   CLIENT_VERSION_HEADER,
   CONSISTENCY_HEADER,
@@ -106,10 +105,8 @@ export { checkMessage, parseMessage } from './parse-message.ts';
 export { outlineOf } from './outline.ts';
 export { toOpenApi } from './openapi.ts';
 export {
-  BASE_PERMISSIONS,
   MASKED_VALUE,
   PERMISSIONS,
-  ROLE_LIST_PERMISSIONS,
   ROLE_PERMISSIONS,
   holdsHostRight,
   permissionsOf,
@@ -119,24 +116,9 @@ export {
   type Permission,
   type Scope,
 } from './schemas/permission.ts';
-export {
-  FieldChange,
-  Plan,
-  PlanAction,
-  PlanRequest,
-  STACK_SOURCE_BYTES_MAX,
-  StackInput,
-} from './schemas/plan.ts';
+export { FieldChange, Plan, PlanAction, PlanRequest, STACK_SOURCE_BYTES_MAX } from './schemas/plan.ts';
 export { FieldProblem, PROBLEM_MEDIA_TYPE, Problem, fromProblem, toProblem } from './schemas/problem.ts';
 export { Removed } from './schemas/query.ts';
-export {
-  releasedNameOf,
-  toRequestPath,
-  toStandardRequest,
-  withBothNames,
-  withReleasedNames,
-  withStandardNames,
-} from './schemas/renamed-fields.ts';
 export { SOCKET_CLOSE } from './sockets/sockets.ts';
 export { type RunningSync, StackGitSummary, StackGitView } from './schemas/stack-git-view.ts';
 export {
@@ -157,6 +139,7 @@ export {
 export {
   AuditView,
   BackupView,
+  type ClusterRow,
   ClusterView,
   ConfigDataView,
   ConfigView,

@@ -10,7 +10,6 @@ import { UpgradePlanView, UpgradeView } from './endpoints/upgrade.ts';
 import { Bytes, NoBody, NoContent, type Endpoint } from './schemas/endpoint.ts';
 import { Plan } from './schemas/plan.ts';
 import { PROBLEM_MEDIA_TYPE, Problem } from './schemas/problem.ts';
-import { releasedNameOf } from './schemas/renamed-fields.ts';
 import {
   AuditView,
   ClusterView,
@@ -75,12 +74,6 @@ export function toOpenApi(): Json {
       io,
       unrepresentable: 'any',
       target: 'draft-2020-12',
-      override: ({ zodSchema, jsonSchema }) => {
-        // The released names are not documented, but a client that validates responses must accept them.
-        if (io === 'output' && hasRenamedField(zodSchema)) {
-          delete jsonSchema.additionalProperties;
-        }
-      },
     }) as Json;
     collectDefinitions(definitions, $defs);
     return rewriteRefs(rest) as Json;
@@ -119,13 +112,6 @@ export function toOpenApi(): Json {
       },
     },
   };
-}
-
-function hasRenamedField(schema: z.core.$ZodType): boolean {
-  return (
-    schema instanceof z.ZodObject &&
-    Object.values<z.ZodType>(schema.shape).some((field) => releasedNameOf(field) !== undefined)
-  );
 }
 
 type ToSchema = (schema: z.ZodType, io: 'input' | 'output') => Json;

@@ -2,13 +2,11 @@ import { z } from 'zod';
 
 import { ENDPOINTS, type Operation } from './endpoints.ts';
 import type { Endpoint } from './schemas/endpoint.ts';
-import { fieldsOf, type Field } from './schemas/renamed-fields.ts';
 import type { Shape } from './shape.ts';
 
 /** What a client needs to call an operation, as plain data. */
 export interface Outline extends Pick<Endpoint, 'method' | 'path' | 'status'> {
   readonly response: Shape;
-  readonly renamedInResponse: readonly Field[];
 }
 
 /**
@@ -17,7 +15,7 @@ export interface Outline extends Pick<Endpoint, 'method' | 'path' | 'status'> {
  */
 export function outlineOf(operation: Operation): Outline {
   const { method, path, status, response }: Endpoint = ENDPOINTS[operation];
-  return { method, path, status, response: shapeOf(response), renamedInResponse: fieldsOf(response) };
+  return { method, path, status, response: shapeOf(response) };
 }
 
 const SHAPES = new WeakMap<z.core.$ZodType, Shape>();

@@ -231,12 +231,16 @@ test('a backup freezes nothing, and a restore reaches the standby', async () => 
   chmodSync(path, 0o777);
   const { volumes } = await readSet();
   const schedule = {
-    timing: { type: 'interval', everyMs: 86_400_000 },
-    keep: { last: 2 },
+    frequency: { type: 'interval', intervalMs: 86_400_000 },
+    retention: { last: 2 },
     passphrase: 'only for this test',
   };
   const fromMs = Date.now();
-  await api('PUT', '/cluster/backup-schedule', { ...schedule, place: { type: 'folder', path }, volumes });
+  await api('PUT', '/cluster/backup-schedule', {
+    ...schedule,
+    destination: { type: 'folder', path },
+    volumes,
+  });
   const { item } = await api<{ item: BackupJobView }>('POST', '/cluster/backup-jobs', { type: 'backup' });
   const readJob = async () =>
     (await api<{ item: BackupJobView }>('GET', `/cluster/backup-jobs/${item.id}`)).item;

@@ -211,9 +211,9 @@ test('a backup of the members’ volumes causes no failover', () =>
     // The manager runs as a dedicated user.
     chmodSync(fixture.folder, 0o777);
     const body = {
-      place: { type: 'folder', path: fixture.folder },
-      timing: { type: 'interval', everyMs: 86_400_000 },
-      keep: { last: 1 },
+      destination: { type: 'folder', path: fixture.folder },
+      frequency: { type: 'interval', intervalMs: 86_400_000 },
+      retention: { last: 1 },
       passphrase: 'only for this test, of course',
     };
     await mustCall(fixture.lab.host('h1').paths.apiSocket, {

@@ -196,9 +196,9 @@ test('the dumps in a backup restore PostgreSQL, MariaDB and Redis', async () => 
     method: 'PUT',
     path: '/api/v1/cluster/backup-schedule',
     body: {
-      place: { type: 'folder', path: folder, allowLocal: true },
-      timing: { type: 'interval', everyMs: 86_400_000 },
-      keep: { last: 1 },
+      destination: { type: 'folder', path: folder, allowLocal: true },
+      frequency: { type: 'interval', intervalMs: 86_400_000 },
+      retention: { last: 1 },
       passphrase: 'only for this test, of course',
       volumes: ['postgres_backup', 'wordpress_backup', 'redis_backup', 'redis_data'],
       // The stand-ins are in no registry, and add up to 2 GiB.

@@ -138,7 +138,7 @@ export function permissionsOfPrincipal(tx: ReadTx, principal: Principal): readon
 }
 
 /** Returns the host permissions that a principal has as a deployer. See {@link hostPermissionsIn}. */
-export function hostPermissionsOf(tx: ReadTx, principal: Principal): readonly HostPermission[] | undefined {
+export function hostPermissionsOf(tx: ReadTx, principal: Principal): readonly HostPermission[] {
   return hostPermissionsIn(tx, grantsOf(tx, principal), principal.project ?? DEFAULT_PROJECT);
 }
 

@@ -10,7 +10,7 @@ import type { Principal } from './principal.ts';
 /** Returns the current permissions of a principal for builds. @throws SwarmError if it may not build. */
 export function buildPermissionsOf(tx: ReadTx, principal: Principal, nowMs: number): BuildPermissions {
   const { role, id, userId, tokenId = '' } = authorize(tx, principal, { access: 'image.build', nowMs });
-  const granted = hostPermissionsOf(tx, principal) ?? [];
+  const granted = hostPermissionsOf(tx, principal);
   return {
     // The owner of a token, or its name if root created it, so that a rotation keeps the cache and the tags.
     userId: tx.get('user', tx.get('apiToken', tokenId)?.ownerId ?? userId ?? '')?.id ?? id,

@@ -41,10 +41,7 @@ export function lesserRole(role: Role, ownerRole: Role | undefined): Role {
   return ownerRole !== undefined && order.indexOf(ownerRole) < order.indexOf(role) ? ownerRole : role;
 }
 
-/**
- * Returns the host permissions granted to deployers. A cluster that predates the setting grants none of the features
- * added since.
- */
+/** Returns the host permissions granted to deployers. */
 export function deployerPermissionsIn(tx: ReadTx): readonly HostPermission[] {
   return completeState(tx).cluster()?.deployerRights ?? [];
 }
@@ -198,15 +195,10 @@ export function roleIn(grants: Grants, project: string): Role {
 }
 
 /**
- * Returns the host permissions that a caller has as a deployer in a project. A binding never gives any. Undefined: the
- * cluster predates the setting.
+ * Returns the host permissions that a caller has as a deployer in a project. A binding never gives any.
  */
-export function hostPermissionsIn(
-  tx: ReadTx,
-  grants: Grants,
-  project: string,
-): readonly HostPermission[] | undefined {
+export function hostPermissionsIn(tx: ReadTx, grants: Grants, project: string): readonly HostPermission[] {
   const isByClusterRole =
     project === DEFAULT_PROJECT && grants.hasDefaultRole && roleIn(grants, project) === grants.clusterRole;
-  return isByClusterRole ? tx.cluster()?.deployerRights : [];
+  return isByClusterRole ? deployerPermissionsIn(tx) : [];
 }

@@ -24,7 +24,7 @@ function addedHostAccess(tx: ReadTx, before: readonly Service[], principal: Prin
   return tx.list('service').flatMap((service) => {
     const previous = previousById.get(service.id);
     const needs = previous === service ? [] : addedHostRequirements(previous?.spec, service.spec);
-    const denied = needs.filter((need) => !holdsHostRight(role, need, deployerRights));
+    const denied = needs.filter(({ right }) => !holdsHostRight(role, right, deployerRights));
     return needs.length === 0 ? [] : [{ service: service.spec.name, needs, denied }];
   });
 }
@@ -103,7 +103,7 @@ function toProblem({ service, needs: [first], message }: Finding, positions?: Po
 }
 
 function denialsOf(tx: ReadTx, demands: readonly AddedHostAccess[], principal: Principal): Finding[] {
-  const granted = requireCluster(tx).deployerRights ?? HostPermission.options;
+  const granted = requireCluster(tx).deployerRights;
   return demands
     .filter(({ denied }) => denied.length > 0)
     .map(({ service, denied: needs }) => {

@@ -19,8 +19,7 @@ export function mayReachLoopback(tx: ReadTx, principal: Principal, nowMs: number
   const status = accessStatusOf(tx, principal, nowMs);
   const role = 'grants' in status ? status.grants.clusterRole : undefined;
   return (
-    role === 'admin' ||
-    (role === 'deployer' && hostPermissionsOf(tx, principal)?.includes('host.network') === true)
+    role === 'admin' || (role === 'deployer' && hostPermissionsOf(tx, principal).includes('host.network'))
   );
 }
 

@@ -12,12 +12,12 @@ export const Principal = z.strictObject({
   name: z.string(),
   /** The role in `project` for a permission of projects, and otherwise the cluster role. */
   role: Role,
-  /** The project in which the principal acts. It is absent for the default project, as older managers require. */
+  /** The project in which the principal acts. It is absent for the default project. */
   project: z.string().optional(),
   userId: z.string().optional(),
   sessionId: z.string().optional(),
   tokenId: z.string().optional(),
-  /** The process on the local socket. Older managers reject the field. */
+  /** The process on the local socket. */
   peer: UnixPeer.optional(),
   locale: z.string().optional(),
   sessionExpiresAtMs: z.int().optional(),

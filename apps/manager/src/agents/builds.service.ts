@@ -11,7 +11,6 @@ import {
   DEFAULT_PROJECT,
   qualifiedImage,
   qualifiedName,
-  supports,
   type BuildOptions,
   type RegistryCredentials,
 } from '@skep/model';
@@ -127,14 +126,8 @@ export class BuildsService {
     };
   }
 
-  /** Older nodes have no builds. */
   async #listAll(refs?: readonly string[]): Promise<{ builds: BuildView[]; missing: MissingNode[] }> {
-    const nodeIds = this.hosts.view((tx) =>
-      (refs?.map((ref) => tx.get('node', this.hosts.resolveNode(ref).nodeId)) ?? tx.list('node')).flatMap(
-        (node) => (node !== undefined && supports(node, 'clusterBuilds') ? [node.id] : []),
-      ),
-    );
-    const { responses, missing } = await this.hosts.queryAll(nodeIds, { ask: 'builds' });
+    const { responses, missing } = await this.hosts.queryAll(refs, { ask: 'builds' });
     return {
       builds: responses.flatMap(({ at, response }) => response.map((build) => ({ ...build, ...at }))),
       missing,
@@ -230,12 +223,6 @@ export class BuildsService {
         timeoutMs: request.timeoutMs,
       });
       assertCanBuild(node);
-      if (restrictions.imageScope !== undefined && !supports(node, 'projectImages')) {
-        throw new SwarmError(
-          'failed_precondition',
-          `Skep on ${nodeName(node)} is too old to separate the images of projects; upgrade that node, or select another`,
-        );
-      }
       const tagOwner = stack === undefined ? `user:${permissions.userId}` : `stack:${stack}`;
       return {
         node: { nodeId: node.id, node: nodeName(node) },
@@ -249,7 +236,7 @@ export class BuildsService {
           tagOwner,
           restrictions: defined({ ...restrictions, limits }),
           deployedImages:
-            stack !== undefined && supports(node, 'buildReuse')
+            stack !== undefined
               ? deployedImagesOf(objectsOfStack(tx, stack).services, options?.tags ?? [])
               : undefined,
         }),

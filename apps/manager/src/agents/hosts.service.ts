@@ -4,7 +4,7 @@ import type { MissingNode } from '@skep/contract';
 import { HostClient, type ControlPlane } from '@skep/controlplane';
 import { coded, detailFields, partsOf, type AuditDetail } from '@skep/controlplane/audit';
 import { errorMessage, isSwarmError } from '@skep/kernel';
-import { supports, type Node, type RegistryCredentials } from '@skep/model';
+import type { Node, RegistryCredentials } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import { completeState, type ReadTx } from '@skep/store';
 import type { HostResponse, HostRequest } from '@skep/wire';
@@ -23,17 +23,6 @@ export const HOST_WORK_MS = 25_000;
 
 /** Maximum number of credentials that a node tries for one image. */
 const CREDENTIALS_MAX = 10;
-
-/** What an agent cannot do without each feature. */
-const ACTIONS = {
-  hostStreams: 'list containers, images and volumes',
-  diskUsage: 'report its disk usage',
-  programQueries: 'report its programs',
-} as const;
-const REQUEST_FEATURES: Partial<Record<HostRequest['ask'], keyof typeof ACTIONS>> = {
-  diskUsage: 'diskUsage',
-  hasProgram: 'programQueries',
-};
 
 export interface NodeRef {
   readonly nodeId: string;
@@ -91,7 +80,7 @@ export class HostsService {
     const missing: MissingNode[] = [];
     const queryNode = async (node: Node): Promise<void> => {
       const at = toNodeRef(node);
-      const reason = unavailableReason(node, REQUEST_FEATURES[request.ask]);
+      const reason = unavailableReason(node);
       if (reason !== undefined) {
         missing.push({ ...at, ...reason });
         return;
@@ -170,17 +159,6 @@ function toNodeRef(node: Node): NodeRef {
 }
 
 /** Returns why a node cannot be queried, or undefined if it can. */
-export function unavailableReason(
-  { status, description }: Node,
-  feature: keyof typeof ACTIONS = 'hostStreams',
-): Pick<MissingNode, 'code' | 'reason'> | undefined {
-  if (status.state !== 'ready') {
-    return { code: 'down', reason: `the node is ${status.state}` };
-  }
-  return !supports({ description }, feature)
-    ? {
-        code: 'version',
-        reason: `its Skep version is too old to ${ACTIONS[feature]}; upgrade the node`,
-      }
-    : undefined;
+export function unavailableReason({ status }: Node): Pick<MissingNode, 'code' | 'reason'> | undefined {
+  return status.state === 'ready' ? undefined : { code: 'down', reason: `the node is ${status.state}` };
 }

@@ -1,5 +1,5 @@
 import { SwarmError, defined } from '@skep/kernel';
-import { supports, type Task } from '@skep/model';
+import type { Task } from '@skep/model';
 import { resolveTask } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
@@ -13,7 +13,7 @@ export interface TaskHost {
   readonly target: AuditNote['target'];
 }
 
-/** Finds the node that serves the ports and files of a task. @throws SwarmError if it has none, or one that is too old. */
+/** Finds the node that serves the ports and files of a task. @throws SwarmError if it has none. */
 export function findTaskHost(tx: ReadTx, ref: string): TaskHost {
   const task = resolveTask(tx, ref);
   const node = tx.get('node', task.nodeId ?? '');
@@ -21,12 +21,6 @@ export function findTaskHost(tx: ReadTx, ref: string): TaskHost {
     throw new SwarmError(
       'failed_precondition',
       `task ${task.id} is ${task.status.state} and has no container`,
-    );
-  }
-  if (!supports(node, 'taskStreams')) {
-    throw new SwarmError(
-      'unimplemented',
-      `Skep on ${nodeName(node)} is too old for port forwarding and file copies; upgrade that node`,
     );
   }
   return {

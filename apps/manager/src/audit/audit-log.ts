@@ -131,7 +131,7 @@ export class AuditLog {
   }
 }
 
-/** The codes are a separate parameter, because an older leader rejects a note with unknown fields. */
+/** Returns the path that forwards an entry to the leader. */
 function notePath({ detailParts, ...note }: AuditNote): string {
   const encode = (value: object): string => encodeURIComponent(JSON.stringify(value));
   return `${AUDIT_PATH}?note=${encode(note)}${detailParts === undefined ? '' : `&parts=${encode(detailParts)}`}`;

@@ -6,7 +6,6 @@ import { CERTIFICATE_SCHEME } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, tryParseJson, type Clock } from '@skep/kernel';
 import { Actor, UnixPeer } from '@skep/model';
-import { canExtendAudit } from '@skep/orchestrator/control/audit';
 import { requireDockerListener } from '@skep/orchestrator/control/docker-listener';
 import type { ReadTx } from '@skep/store';
 import { PEER_HEADER } from '@skep/wire';
@@ -81,7 +80,7 @@ export class Authenticator {
     return cookie === undefined ? undefined : this.#bySession(cookie, context);
   }
 
-  /** swarmd names the process that uses its socket. An older leader would reject a principal with that field. */
+  /** swarmd names the process that uses its socket. */
   #local(request: IncomingMessage, via: string | undefined): Principal {
     const principal = localPrincipal(this.config.hostname, via);
     const header = headerText(request, PEER_HEADER);
@@ -89,7 +88,7 @@ export class Authenticator {
       header === undefined
         ? undefined
         : UnixPeer.safeParse(tryParseJson(Buffer.from(header, 'base64url').toString())).data;
-    return peer !== undefined && this.controlPlane.view(canExtendAudit) ? { ...principal, peer } : principal;
+    return peer === undefined ? principal : { ...principal, peer };
   }
 
   #byToken(text: string, context: RequestContext, via: string | undefined): Principal {

@@ -69,7 +69,6 @@ export class ManagerReports {
       .forward({ method: 'POST', path: MANAGER_REPORT_PATH, headers, body: Buffer.from(encodeCbor(report)) })
       // The leader shows this manager as unchecked until a later attempt succeeds.
       .catch(() => undefined);
-    // An older leader responds with 404.
     if (response !== undefined && response.status < 500) {
       this.#sent = { term, report };
       this.#sentAtMs = nowMs;

@@ -6,7 +6,6 @@ import {
   ComposeReader,
   ServicePlanner,
   StackDeployer,
-  sourceMigration,
   ReleaseController,
   type StackAuthorizer,
   type StackPorts,
@@ -111,11 +110,9 @@ export function systemCaller({ hostname, newId }: Duties['ports']): Caller {
 export class PlanningModule {
   constructor(
     @Inject(Duties) duties: Duties,
-    @Inject(ComposeReader) compose: ComposeReader,
     @Inject(StackDeployer) stacks: StackDeployer<Caller>,
     @Inject(UNFILTERED_CONTROL_PLANE) controlPlane: ControlPlane,
   ) {
-    duties.add(sourceMigration({ ...duties.ports, compose }));
     const ports = {
       ...duties.ports,
       stacks,

@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
 import { limitConcurrency, type Limiter } from '@skep/io/concurrency';
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import { imageRepositoryOf, supports, type RegistryCredentials } from '@skep/model';
+import { imageRepositoryOf, type RegistryCredentials } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import { completeState, type ReadTx } from '@skep/store';
 import type { HostResponse } from '@skep/wire';
@@ -45,9 +45,8 @@ interface RegistryQueue {
 }
 
 /** Returns the node that queries registries for a service, or undefined if none is ready. */
-export function queryNodeOf(tx: ReadTx, serviceId: string, ask?: Query): string | undefined {
-  const feature = ask === 'imageSignatures' ? ask : 'imageTags';
-  return candidateNodes(tx, serviceId).find((id) => supports(tx.get('node', id), feature));
+export function queryNodeOf(tx: ReadTx, serviceId: string): string | undefined {
+  return candidateNodes(tx, serviceId)[0];
 }
 
 /** Queries registries through a node, with the credentials that a task would use, a cache and a concurrency limit. */
@@ -133,7 +132,7 @@ export class RegistryQueries {
   }
 
   async #send(ask: Query, image: string, puller: Puller, deadlineMs: number): Promise<unknown> {
-    const nodeId = this.hosts.view((tx) => queryNodeOf(tx, puller.serviceId, ask));
+    const nodeId = this.hosts.view((tx) => queryNodeOf(tx, puller.serviceId));
     if (nodeId === undefined) {
       throw new SwarmError('unavailable', 'no node is ready to query the registry');
     }

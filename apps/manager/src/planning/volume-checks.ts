@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { volumeProblems, type ServiceUpdate, type VolumeProblems } from '@skep/controlplane/stacks';
 import { volumeClaimsOf, type ServiceSpec } from '@skep/model';
-import { VolumeIndex, canTransfer, isFailoverEnabled } from '@skep/orchestrator';
+import { VolumeIndex, isFailoverEnabled } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import type { HostsService } from '../agents/hosts.service.ts';
@@ -46,7 +46,6 @@ export function candidateNodes(tx: ReadTx, serviceId: string): string[] {
   return tx
     .list('node')
     .filter((node) => node.status.state === 'ready')
-    .filter(canTransfer)
     .map(({ id, spec }) => ({ id, rank: running.has(id) ? 2 : Number(spec.role === 'manager') }))
     .sort((a, b) => b.rank - a.rank)
     .slice(0, NODES_MAX)

@@ -1,23 +1,17 @@
 import { SwarmError, isRecord, tryParseJson } from '@skep/kernel';
 
-import { isLegacyUnknownRoute } from './legacy-errors.ts';
-
 const REASON = 'unknown_route';
 
-/** The error for a path that this manager does not serve. Managers of 0.2.0 recognise it by "no such address". */
+/** The error for a path that this manager does not serve. */
 export function unknownRoute(): SwarmError {
-  return new SwarmError(
-    'not_found',
-    'unknown API route (no such address); GET /api/v1/openapi.json lists all routes',
-    {
-      details: { reason: REASON },
-    },
-  );
+  return new SwarmError('not_found', 'unknown API route; GET /api/v1/openapi.json lists all routes', {
+    details: { reason: REASON },
+  });
 }
 
 /** Whether the body of a 404 response says that the route does not exist, rather than an object. */
 export function isUnknownRoute(body: Uint8Array): boolean {
   const problem = tryParseJson(Buffer.from(body).toString());
-  const { detail, details } = isRecord(problem) ? problem : {};
-  return (isRecord(details) && details['reason'] === REASON) || isLegacyUnknownRoute(detail);
+  const { details } = isRecord(problem) ? problem : {};
+  return isRecord(details) && details['reason'] === REASON;
 }

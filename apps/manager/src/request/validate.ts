@@ -1,7 +1,7 @@
 import type { Request } from 'express';
 import type { z } from 'zod';
 
-import { withStandardNames, type Endpoint } from '@skep/contract';
+import type { Endpoint } from '@skep/contract';
 import { SwarmError, type FieldError } from '@skep/kernel';
 import { PLAIN_LIMITS } from '@skep/model';
 
@@ -23,7 +23,7 @@ export function validate(endpoint: Endpoint, request: Request): Record<'params' 
   const parts = [
     ['params', endpoint.params.safeParse(request.params, PARSE_OPTIONS)],
     ['query', endpoint.query.safeParse(query, PARSE_OPTIONS)],
-    ['body', endpoint.body.safeParse(withStandardNames(endpoint.body, request.body), PARSE_OPTIONS)],
+    ['body', endpoint.body.safeParse(request.body, PARSE_OPTIONS)],
   ] as const;
   const errors = parts.flatMap(([part, result]) =>
     result.success ? [] : toFieldErrors(result.error, part === 'body' ? '' : part),

@@ -1,18 +1,18 @@
 import { createHash } from 'node:crypto';
 
-import {
-  type ClusterView,
-  type ConfigView,
-  type EventView,
-  type MeView,
-  type Permission,
-  type SecretView,
-  type ServiceView,
-  type StackRow,
-  type StackView,
-  type TaskCounts,
-  type TokenView,
-  type UserView,
+import type {
+  ClusterRow,
+  ClusterView,
+  ConfigView,
+  EventView,
+  MeView,
+  SecretView,
+  ServiceView,
+  StackRow,
+  StackView,
+  TaskCounts,
+  TokenView,
+  UserView,
 } from '@skep/contract';
 import { certificateExpiryMs } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
@@ -94,12 +94,12 @@ function pick<T, K extends keyof T>(object: T, keys: readonly K[]): Pick<T, K> {
  * Returns the cluster without its secrets. The functions in this file are the only place that removes secrets from
  * stored objects.
  */
-export function toClusterView(cluster: Cluster): ClusterView {
+export function toClusterView(cluster: Cluster): ClusterRow {
   const { ca, deployerRights: deployerPermissions, failover: failoverOverrides } = cluster;
   const caRotation = toCaRotationView(cluster);
   return {
     ...pick(cluster, CLUSTER_FIELDS),
-    ...(deployerPermissions === undefined ? {} : { deployerPermissions }),
+    deployerPermissions,
     ...(caRotation === undefined ? {} : { caRotation }),
     ...(failoverOverrides === undefined ? {} : { failoverOverrides }),
     failover: failoverSettingsOf(cluster),
@@ -225,15 +225,15 @@ export function toStackView(
   };
 }
 
-export function toMeView(tx: ReadTx, principal: Principal, accepted: readonly Permission[]): MeView {
-  const all = [...permissionsOfPrincipal(tx, principal)];
+export function toMeView(tx: ReadTx, principal: Principal): MeView {
+  const permissions = [...permissionsOfPrincipal(tx, principal)];
   return defined({
     principal: principal.id,
     name: principal.name,
     role: principal.role,
     via: principal.kind === 'token' || principal.kind === 'local' ? principal.kind : 'session',
-    permissions: all.filter((name) => accepted.includes(name)),
-    allPermissions: all,
+    permissions,
+    allPermissions: permissions,
     project: principal.project,
     isProjectMember: grantsOf(tx, principal).hasDefaultRole ? undefined : true,
     userId: principal.userId,

@@ -30,7 +30,7 @@ export class ContainerExecGateway extends BaseExecGateway {
     const { node = '', container = '' } = connection.params;
     const { principal, context } = connection;
     const host = this.hosts.resolveNode(node);
-    const shell = resumableExecOptions(this.controlPlane, frame, { principal, nodeId: host.nodeId });
+    const shell = resumableExecOptions(frame, principal);
     if (frame.resume === undefined) {
       await this.hosts.audit({ principal, requestId: context.requestId }, host, {
         action: 'container.exec',

@@ -48,13 +48,12 @@ export class ContainerLogsGateway extends BaseLogsGateway {
     assertNoSelection(frame);
     const { node = '', container = '' } = params;
     const host = this.hosts.resolveNode(node);
-    const { sources, controlPlane } = containerLogs(this.hosts.client, host, container);
+    const { sources } = containerLogs(this.hosts.client, host, container);
     const task = sources.task(container);
     const target: SearchTarget = {
       node: host.node,
       tasks: [task],
       search: (query) => this.hosts.client.read(host.nodeId, { ...query, logs: [{ container }] }),
-      read: (options) => controlPlane.openStream(sources.request({ taskId: container }, options)),
     };
     return Promise.resolve({ startedAtMs: this.clock.nowMs(), tasks: [task], targets: [target], gaps: [] });
   }

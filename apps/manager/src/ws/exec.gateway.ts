@@ -38,8 +38,7 @@ export class ExecGateway extends BaseExecGateway {
         `task ${task.id} is not running; its state is ${task.status.state}`,
       );
     }
-    const { principal } = connection;
-    const shell = resumableExecOptions(this.controlPlane, frame, { principal, nodeId: task.nodeId });
+    const shell = resumableExecOptions(frame, connection.principal);
     if (frame.resume === undefined) {
       await this.auditor.record(connection, task.id, frame.cmd?.[0]);
     }

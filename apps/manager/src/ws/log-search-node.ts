@@ -1,19 +1,9 @@
 import { addAbortSignal, type Readable } from 'node:stream';
 
-import type { StreamChannel } from '@skep/controlplane';
-import { SwarmError, defined, isSwarmError, tryParseJson } from '@skep/kernel';
-import {
-  LogPage,
-  compareNs,
-  latestNs,
-  logLevelAfter,
-  millisecondsOf,
-  nextNs,
-  type LogLevel,
-} from '@skep/model/log-search';
-import { LogSearchProgress, type FoundLine, type LogSearchOpen } from '@skep/wire';
+import { SwarmError, tryParseJson } from '@skep/kernel';
+import { LogSearchProgress, type LogSearchOpen } from '@skep/wire';
 
-import type { LogOptions, LogTask } from './log-sources.ts';
+import type { LogTask } from './log-sources.ts';
 
 /** A node reports ten times a second. A silent one must not delay the matches of the others for longer than this. */
 const SILENCE_MS = 5_000;
@@ -27,10 +17,7 @@ export type NodeQuery = Omit<LogSearchOpen, 'logs'>;
 export interface SearchTarget {
   readonly node: string;
   readonly tasks: readonly LogTask[];
-  /** @throws SwarmError `unimplemented` if the node or the leader is too old. */
   search(query: NodeQuery): Promise<Readable>;
-  /** Opens the plain log stream of the same tasks, which every release has. */
-  read(options: LogOptions): Promise<StreamChannel>;
 }
 
 /** Runs a search on one node. @throws SwarmError from the node, or `unavailable` if it stops responding. */
@@ -48,19 +35,8 @@ export async function searchNode(
   );
   const stop = AbortSignal.any([signal, done.signal]);
   const run = async (): Promise<void> => {
-    try {
-      const stream = addAbortSignal(stop, await target.search(query));
-      await readMessages(stream, () => timer.refresh(), onProgress);
-    } catch (error: unknown) {
-      if (!isSwarmError(error, 'unimplemented') || Object.keys(query.filter).length > 0) {
-        throw error;
-      }
-      // An older node still shows its latest lines, but cannot count them.
-      onProgress(await readLastLines(target, query, stop, () => timer.refresh()));
-      if (query.withHistogram) {
-        throw error;
-      }
-    }
+    const stream = addAbortSignal(stop, await target.search(query));
+    await readMessages(stream, () => timer.refresh(), onProgress);
   };
   try {
     await Promise.race([run(), silence.promise]);
@@ -94,58 +70,4 @@ async function readMessages(
       throw new SwarmError('too_large', "the node's response is too large");
     }
   }
-}
-
-/** Builds a page from the last lines of each task. */
-async function readLastLines(
-  target: SearchTarget,
-  { limit, sinceNs, beforeNs }: NodeQuery,
-  signal: AbortSignal,
-  onData: () => void,
-): Promise<LogSearchProgress> {
-  const startedAtMs = Date.now();
-  const channel = await target.read(
-    defined<LogOptions>({
-      follow: false,
-      tail: limit,
-      stdout: true,
-      stderr: true,
-      sinceMs: sinceNs === undefined ? undefined : millisecondsOf(sinceNs),
-      untilMs: beforeNs === undefined ? undefined : millisecondsOf(beforeNs) + 1,
-    }),
-  );
-  const page = new LogPage<FoundLine>(limit);
-  const failures: LogSearchProgress['failures'] = [];
-  const tails = new Map<number, { firstNs: string; count: number; level: LogLevel | null }>();
-  await new Promise<void>((resolve, reject) => {
-    signal.addEventListener('abort', () => channel.close());
-    channel.onClose((error) => (error === undefined ? resolve() : reject(error)));
-    channel.onItem((item) => {
-      onData();
-      const log = Math.max(
-        0,
-        target.tasks.findIndex(({ id }) => 'taskId' in item && id === item.taskId),
-      );
-      if (item.type === 'notice') {
-        failures.push({ log, code: item.code, message: item.message });
-      } else if (item.type === 'lines') {
-        const lines = item.lines.map(({ tsNs, stream, text }) => {
-          const tail = tails.get(log) ?? { firstNs: tsNs, count: 0, level: null };
-          const level = logLevelAfter(tail.level, text);
-          tails.set(log, { ...tail, count: tail.count + 1, level });
-          return { log, tsNs, stream, level, text, marks: [] };
-        });
-        page.add(
-          lines.filter(({ tsNs }) => beforeNs === undefined || compareNs(tsNs, beforeNs) < 0).reverse(),
-        );
-      }
-    });
-  });
-  signal.throwIfAborted();
-  // A task that fills its tail has older lines, possibly of the same time as its first.
-  const starts = [...tails.values()]
-    .filter(({ count }) => count >= limit)
-    .map(({ firstNs }) => nextNs(firstNs));
-  const lines = page.take(latestNs(starts));
-  return { startedAtMs, lines, fromNs: page.fromNs, isPageFull: true, searchedFromNs: '0', failures };
 }

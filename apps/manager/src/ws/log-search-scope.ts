@@ -59,12 +59,6 @@ function targetOf(controlPlane: ControlPlane, nodeId: string, tasks: readonly Lo
     node: tasks[0]?.node ?? nodeId,
     tasks,
     search: (query) => new HostClient(controlPlane).read(nodeId, { ...query, logs }),
-    read: (options) =>
-      controlPlane.openStream({
-        kind: 'logs',
-        ...options,
-        retained: logs.map((log) => ({ ...log, nodeId })),
-      }),
   };
 }
 

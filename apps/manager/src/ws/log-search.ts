@@ -233,7 +233,6 @@ function nodeGap(node: string, { code, message }: Failure, { filter }: Search): 
   const codes: Readonly<Record<string, string>> = {
     unavailable: 'unreachable',
     not_found: 'unreachable',
-    unimplemented: 'outdated',
     resource_exhausted: 'busy',
     deadline_exceeded: filter?.isRegex === true ? 'slowPattern' : 'failed',
   };

@@ -18,8 +18,6 @@ const OPTIONS: SocketOptions = { ...SOCKETS.portForward, ...EXEC_SOCKET };
 const AUDIT_INTERVAL_MS = 600_000;
 const AUDITED_MAX = 1000;
 
-const HOST_NETWORK = { right: 'host.network', what: '', path: '', grants: [] } as const;
-
 /** Relays one TCP connection to a port of a running task. */
 @WebSocketGateway(0, OPTIONS)
 @UseFilters(FrameFilter)
@@ -53,7 +51,7 @@ export class PortForwardGateway extends TerminalGateway {
     }
     const { role } = connection.principal;
     const allowsHostNetwork = this.hosts.view((tx) =>
-      holdsHostRight(role, HOST_NETWORK, hostPermissionsOf(tx, connection.principal)),
+      holdsHostRight(role, 'host.network', hostPermissionsOf(tx, connection.principal)),
     );
     if (!allowsHostNetwork && task.spec.networks?.some(({ target }) => target === 'host') === true) {
       throw new SwarmError(

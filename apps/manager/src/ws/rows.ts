@@ -1,11 +1,4 @@
-import {
-  ClusterView,
-  withBothNames,
-  type StreamOp,
-  type StreamRows,
-  type StreamTopic,
-  type TaskRow,
-} from '@skep/contract';
+import type { StreamOp, StreamRows, StreamTopic, TaskRow } from '@skep/contract';
 import type { Kind, ObjectOf, StoreEvent } from '@skep/store';
 
 import { toDeploymentSummary } from '../views/deployment-view.ts';
@@ -31,7 +24,7 @@ const TOPIC_OF_KIND = new Map<Kind, StreamTopic>(
 );
 
 const TO_ROW = {
-  cluster: (object: ObjectOf['cluster']): unknown => withBothNames(ClusterView, toClusterView(object)),
+  cluster: toClusterView,
   node: (object: ObjectOf['node']): StreamRows['nodes'] => object,
   service: (object: ObjectOf['service']): StreamRows['services'] => object,
   task: toTaskRow,

@@ -3,8 +3,6 @@ import { SubscribeMessage, WebSocketGateway } from '@nestjs/websockets';
 import { RUN_UNACKED_INPUT_BYTES_MAX, RunStartFrame, SOCKETS } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
-import { canExtendAudit } from '@skep/orchestrator/control/audit';
-import { assertOneOffSupport } from '@skep/orchestrator/control/one-off';
 
 import { actorOf } from '../access/principal.ts';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
@@ -29,8 +27,6 @@ export class RunGateway extends TerminalGateway {
   start(@By() connection: Connection, @Frame(RunStartFrame) frame: RunStartFrame): Promise<void> {
     const { t: _type, ...options } = frame;
     return this.begin(connection, options.tty === true, async () => {
-      // An older leader would reject the request as malformed.
-      this.controlPlane.view(assertOneOffSupport);
       const channel = await this.controlPlane.openStream({
         kind: 'run',
         service: this.controlPlane.view((tx) =>
@@ -41,7 +37,7 @@ export class RunGateway extends TerminalGateway {
         ),
         options,
         actor: actorOf(connection.principal),
-        ...(this.controlPlane.view(canExtendAudit) && { principal: connection.principal }),
+        principal: connection.principal,
         requestId: connection.context.requestId,
       });
       return {

@@ -19,32 +19,27 @@ import {
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { QueryFlag, Ref, Removed, changed, page } from '../schemas/query.ts';
-import { renamedFrom } from '../schemas/renamed-fields.ts';
 import { SavedHistoryView } from '../schemas/views.ts';
 
 const [Interval, Daily] = BackupTiming.options;
 
 const timingShape = {
-  frequency: renamedFrom(
-    'timing',
-    z.discriminatedUnion('type', [
-      z.strictObject({
-        type: Interval.shape.type,
-        intervalMs: renamedFrom('everyMs', Interval.shape.everyMs),
-      }),
-      Daily,
-    ]),
-  ),
-  retention: renamedFrom('keep', BackupRetention),
+  frequency: z.discriminatedUnion('type', [
+    z.strictObject({
+      type: Interval.shape.type,
+      intervalMs: Interval.shape.everyMs,
+    }),
+    Daily,
+  ]),
+  retention: BackupRetention,
 };
 
 /** One backup in one destination. With a secondary destination, two items have the same name. */
 export const BackupRecordView = z.strictObject({
   ...BackupRecord.omit({ place: true, passphraseId: true, statusVersion: true }).shape,
-  /** Absent from managers up to 0.3.0. */
-  state: BackupState.optional(),
+  state: BackupState,
   /** Such as `/mnt/backups` or `s3://bucket/prefix`. */
-  destination: renamedFrom('place', BackupRecord.shape.place),
+  destination: BackupRecord.shape.place,
   history: SavedHistoryView.optional(),
 });
 export type BackupRecordView = z.infer<typeof BackupRecordView>;
@@ -73,7 +68,7 @@ const StackScheduleView = z.strictObject({
 
 /** The backup schedule, without the passphrase and the secret access keys. */
 export const BackupScheduleView = z.strictObject({
-  destination: renamedFrom('place', DestinationView),
+  destination: DestinationView,
   /** Receives a copy of each backup. */
   secondaryDestination: DestinationView.optional(),
   /** Stacks with their own timing and retention. The cluster's scheduled backups omit their volumes. */
@@ -122,7 +117,7 @@ export const backupEndpoints = {
     scope: 'cluster',
     response: z.strictObject({
       schedule: BackupScheduleView.nullable(),
-      /** What the alerts and `swarm doctor` report. Absent without a schedule, and from managers up to 0.3.0. */
+      /** What the alerts and `swarm doctor` report. Absent without a schedule. */
       problems: z.array(BackupProblem).optional(),
     }),
   }),
@@ -135,7 +130,7 @@ export const backupEndpoints = {
     access: 'cluster.backup',
     scope: 'cluster',
     body: z.strictObject({
-      destination: renamedFrom('place', BackupDestinationSpec),
+      destination: BackupDestinationSpec,
       ...timingShape,
       /** Encrypts the backups. Defaults to the passphrase of the existing schedule. */
       passphrase: BackupPassphrase.optional(),

@@ -19,7 +19,7 @@ export const CaStatusView = z.strictObject({
         z.strictObject({
           id: z.string(),
           name: z.string(),
-          state: z.enum(['done', 'pending', 'offline', 'outdated', 'failed']),
+          state: z.enum(['done', 'pending', 'offline', 'failed']),
           error: z.string().optional(),
         }),
       ),

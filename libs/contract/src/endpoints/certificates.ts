@@ -52,7 +52,7 @@ export const CertificateSettingsView = z.object({
   ...settings,
   externalAccount: z.object({ keyId: z.string() }).optional(),
   dnsProvider: z.union([Rfc2136Server.omit({ secret: true }), DnsHook]).optional(),
-  /** A provider of the type `api`. It is a separate field, because older clients reject new types. */
+  /** A provider of the type `api`. */
   dnsApi: z.object({ name: z.string(), testDomain: z.string() }).optional(),
 });
 export type CertificateSettingsView = z.infer<typeof CertificateSettingsView>;

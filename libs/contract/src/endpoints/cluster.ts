@@ -4,7 +4,6 @@ import { NodeRole } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { Version, changed } from '../schemas/query.ts';
-import { renamedFrom } from '../schemas/renamed-fields.ts';
 import { BackupView, ClusterView, JoinTokensView, RaftView, UnlockKeyView } from '../schemas/views.ts';
 
 /**
@@ -13,11 +12,6 @@ import { BackupView, ClusterView, JoinTokensView, RaftView, UnlockKeyView } from
  */
 export const MergePatch = z.record(z.string(), z.unknown());
 export type MergePatch = z.infer<typeof MergePatch>;
-
-/** A merge patch of the cluster's spec and of the settings next to it. The manager validates the result. */
-const ClusterPatch = z.looseObject({
-  deployerPermissions: renamedFrom('deployerRights', z.unknown().optional()),
-});
 
 export const clusterEndpoints = {
   getCluster: endpoint({
@@ -38,7 +32,7 @@ export const clusterEndpoints = {
     access: 'cluster.write',
     scope: 'cluster',
     query: z.strictObject({ version: Version.optional() }),
-    body: ClusterPatch,
+    body: MergePatch,
     response: changed(ClusterView),
     example: { orchestration: { taskHistoryRetentionLimit: 3 } },
   }),

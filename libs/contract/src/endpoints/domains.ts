@@ -38,7 +38,7 @@ export const ProxyNodeView = z.object({
   id: z.string(),
   name: z.string(),
   /**
-   * `running`, `failed`, `unreachable`, `outdated` (its version has no proxy), `excluded` (it lacks the node label) or
+   * `running`, `failed`, `unreachable`, `excluded` (it lacks the node label) or
    * `idle` (no domain exists).
    */
   state: z.string(),

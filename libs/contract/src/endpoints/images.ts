@@ -22,7 +22,7 @@ export const ImageView = z.object({
   services: z.array(z.object({ id: z.string(), name: z.string() })),
   /** No container uses it and no service references it. */
   isUnused: z.boolean(),
-  /** Whether a registry is known to have it. Older managers omit this and `ambiguousTags`. */
+  /** Whether a registry is known to have it. */
   isInRegistry: z.boolean().optional(),
   /** Tags that refer to a different image on another node. */
   ambiguousTags: z.array(z.string()).optional(),

@@ -10,10 +10,9 @@ import {
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { Removed, changed } from '../schemas/query.ts';
-import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 const { least, ...otherFilters } = notificationFilterShape;
-const filterShape = { minSeverity: renamedFrom('least', least), ...otherFilters };
+const filterShape = { minSeverity: least, ...otherFilters };
 
 export const WebhookUrl = z
   .string()
@@ -23,13 +22,13 @@ export const WebhookUrl = z
 
 const Webhook = z.strictObject({
   ...WebhookDestination.omit({ form: true }).shape,
-  format: renamedFrom('form', WebhookDestination.shape.form),
+  format: WebhookDestination.shape.form,
 });
 
 /** A notification channel without its credentials: no password, no signing key, and only the host of a webhook's URL. */
 export const NotificationChannelView = z.strictObject({
   name: NotificationChannelName,
-  destination: renamedFrom('place', z.discriminatedUnion('type', [Webhook, MailDestination])),
+  destination: z.discriminatedUnion('type', [Webhook, MailDestination]),
   ...filterShape,
   setAtMs: NotificationChannel.shape.setAtMs,
   /** The number of queued messages. */
@@ -65,19 +64,16 @@ export const notificationEndpoints = {
     scope: 'cluster',
     params,
     body: z.strictObject({
-      destination: renamedFrom(
-        'place',
-        z.discriminatedUnion('type', [
-          z.strictObject({
-            ...Webhook.omit({ host: true }).shape,
-            /** Defaults to the URL of the existing channel. */
-            url: WebhookUrl.optional(),
-            /** The key for the `x-skep-signature-256` header. Null disables signing. */
-            signingKey: renamedFrom('signWith', z.string().min(8).max(1024).nullable().optional()),
-          }),
-          z.strictObject({ ...MailDestination.shape, password: z.string().min(1).max(4096).optional() }),
-        ]),
-      ),
+      destination: z.discriminatedUnion('type', [
+        z.strictObject({
+          ...Webhook.omit({ host: true }).shape,
+          /** Defaults to the URL of the existing channel. */
+          url: WebhookUrl.optional(),
+          /** The key for the `x-skep-signature-256` header. Null disables signing. */
+          signingKey: z.string().min(8).max(1024).nullable().optional(),
+        }),
+        z.strictObject({ ...MailDestination.shape, password: z.string().min(1).max(4096).optional() }),
+      ]),
       ...filterShape,
     }),
     response: changed(NotificationChannelView),

@@ -4,7 +4,6 @@ import { CONFIG_BYTES_MAX, ConfigSpec, Labels, NetworkSpec, SECRET_BYTES_MAX, Se
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { QueryList, Ref, Removed, Version, changed, listShape, page } from '../schemas/query.ts';
-import { renamedFrom } from '../schemas/renamed-fields.ts';
 import {
   ConfigDataView,
   ConfigView,
@@ -55,7 +54,7 @@ function rotateResponse<T extends z.ZodType>(view: T) {
     /** The services that were updated. */
     services: z.array(ServiceView),
     /** The services that still use a previous version. */
-    outdatedServices: renamedFrom('behind', z.array(z.object({ id: z.string(), name: z.string() }))),
+    outdatedServices: z.array(z.object({ id: z.string(), name: z.string() })),
   });
 }
 

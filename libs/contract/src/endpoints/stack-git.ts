@@ -5,7 +5,6 @@ import { ObjectName, PayloadName, StackGitBuild } from '@skep/model';
 import { endpoint } from '../schemas/endpoint.ts';
 import { Plan } from '../schemas/plan.ts';
 import { Ref, Removed, changed } from '../schemas/query.ts';
-import { renamedFrom } from '../schemas/renamed-fields.ts';
 import { RunningSync, StackGitView } from '../schemas/stack-git-view.ts';
 import { StackDeployed, resolveImage } from './stacks.ts';
 
@@ -29,7 +28,7 @@ const settingsShape = {
   /** Name of a cluster secret with `user:token`, a token, or an SSH key. */
   secret: PayloadName.optional(),
   /** If absent, the repository is not polled. */
-  pollIntervalMs: renamedFrom('everyMs', z.int().min(MINUTE_MS).max(WEEK_MS).optional()),
+  pollIntervalMs: z.int().min(MINUTE_MS).max(WEEK_MS).optional(),
   /** Values for `${NAME}` interpolation. They replace all stored ones, and cannot be read back. */
   variables: Variables.optional(),
   /** Sets these variables and keeps the other stored ones; `null` removes one. With `variables`, it applies to those. */
@@ -62,7 +61,7 @@ const rebuild = z.boolean().optional();
 
 const StackGitDeployed = z.object({
   ...changed(StackGitView).shape,
-  /** The qualified name of the stack. Absent before 0.4.0. */
+  /** The qualified name of the stack. */
   stack: z.string().optional(),
   /** The changes of the deploy. Absent if there was nothing to deploy. */
   plan: Plan.optional(),

@@ -19,9 +19,8 @@ const exampleSource = 'services:\n  web:\n    image: nginx:1.27\n    ports: ["80
 export const StackDeployed = z.object({
   ...changed(StackView).shape,
   plan: Plan,
-  /** Absent until all managers run 0.4.0. */
   deploymentId: z.string().optional(),
-  /** The stack's services as the deploy stored them, before any rollback. Absent up to 0.2.0. */
+  /** The stack's services as the deploy stored them, before any rollback. */
   services: z
     .array(z.object({ id: z.string(), specVersion: z.int(), updateState: UpdateState.optional() }))
     .optional(),

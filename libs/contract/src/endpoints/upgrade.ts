@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { PackageDigest, Upgrade, UpgradeNode, UpgradePackage } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
-import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 /** The package bytes per request, before base64 encoding. */
 export const UPLOAD_PART_BYTES = 2 * 1024 * 1024;
@@ -11,7 +10,7 @@ export const UPLOAD_PART_BYTES = 2 * 1024 * 1024;
 /** The state of an upload to the leader. */
 const PackageUpload = z.object({
   /** The offset of the next part. */
-  receivedBytes: renamedFrom('heldBytes', z.int().nonnegative()),
+  receivedBytes: z.int().nonnegative(),
   /** The package's metadata, once the upload is complete. */
   package: UpgradePackage.optional(),
 });
@@ -32,7 +31,7 @@ export const UpgradePlanView = z.object({
   /** Nodes that cannot be upgraded. */
   missing: z.array(z.object({ nodeId: z.string(), name: z.string(), reason: z.string() })),
   /** The reasons why the upgrade cannot start. */
-  blockers: renamedFrom('refusals', z.array(z.string())),
+  blockers: z.array(z.string()),
 });
 export type UpgradePlanView = z.infer<typeof UpgradePlanView>;
 
@@ -44,13 +43,10 @@ export const UpgradeView = z.object({
       name: z.string(),
       /** The version that the node currently runs. */
       version: z.string(),
-      targetVersion: renamedFrom('wanted', z.string()),
+      targetVersion: z.string(),
     }),
   ),
-  skipped: renamedFrom(
-    'leftOut',
-    z.array(z.object({ nodeId: z.string(), name: z.string(), reason: z.string() })),
-  ),
+  skipped: z.array(z.object({ nodeId: z.string(), name: z.string(), reason: z.string() })),
 });
 export type UpgradeView = z.infer<typeof UpgradeView>;
 

@@ -2,7 +2,6 @@ import { z } from 'zod';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { QueryList, Ref, queryInt } from '../schemas/query.ts';
-import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 const HOUR_MS = 3_600_000;
 const UNITS_MS = { m: 60_000, h: HOUR_MS, d: 24 * HOUR_MS } as const;
@@ -65,13 +64,13 @@ export type UsageMark = z.infer<typeof UsageMark>;
 
 /** The current value, absent if unset, and the recommended value. */
 const Change = z.object({
-  current: renamedFrom('now', z.number().optional()),
-  recommended: renamedFrom('proposed', z.number()),
+  current: z.number().optional(),
+  recommended: z.number(),
 });
 
 export const ResourceProposal = z.object({
   /** The 95th percentile and the peak of the largest task. */
-  p95: renamedFrom('usual', z.number()),
+  p95: z.number(),
   peak: z.number(),
   reservation: Change.optional(),
   limit: Change.optional(),
@@ -111,9 +110,9 @@ export const UsageHistoryView = z.object({
   /** The sum of the tasks' limits, if all have one. For nodes, the capacity of the hosts. */
   limit: Amounts,
   /** Oldest first. If there are too many, only the newest are included. */
-  annotations: renamedFrom('marks', z.array(UsageMark)),
+  annotations: z.array(UsageMark),
   /** Set for a service whose usage in the last day is far from its reservation or at its limit. */
-  recommendation: renamedFrom('proposal', UsageProposal.optional()),
+  recommendation: UsageProposal.optional(),
 });
 export type UsageHistoryView = z.infer<typeof UsageHistoryView>;
 

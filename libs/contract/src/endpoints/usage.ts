@@ -4,7 +4,6 @@ import { NodeState } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { QueryList, listShape, page } from '../schemas/query.ts';
-import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 /** Absent if unknown: the host does not track it, has not measured it yet, or has not reported it recently. */
 const metric = z.number().nonnegative().optional();
@@ -12,7 +11,7 @@ const metric = z.number().nonnegative().optional();
 const measured = {
   /** The time of the sample and the reporting interval. Polling at this interval gives a continuous series. */
   atMs: z.int(),
-  intervalMs: renamedFrom('everyMs', z.int()),
+  intervalMs: z.int(),
 };
 
 /** Averages since the previous sample. */
@@ -43,22 +42,19 @@ export const TaskUsage = z.object({
   /** The task's limits, or else the capacity of its node. */
   cpuLimit: metric,
   memoryLimitBytes: metric,
-  usage: renamedFrom(
-    'use',
-    z
-      .object({
-        ...measured,
-        ...containers,
-        /** Since the container started. */
-        cpuSecondsTotal: metric,
-        receivedBytesTotal: metric,
-        sentBytesTotal: metric,
-        readBytesTotal: metric,
-        writtenBytesTotal: metric,
-        oomKillsTotal: metric,
-      })
-      .optional(),
-  ),
+  usage: z
+    .object({
+      ...measured,
+      ...containers,
+      /** Since the container started. */
+      cpuSecondsTotal: metric,
+      receivedBytesTotal: metric,
+      sentBytesTotal: metric,
+      readBytesTotal: metric,
+      writtenBytesTotal: metric,
+      oomKillsTotal: metric,
+    })
+    .optional(),
 });
 export type TaskUsage = z.infer<typeof TaskUsage>;
 
@@ -68,7 +64,7 @@ export const ServiceUsage = z.object({
   /** The number of running tasks, and how many of them `usage` sums. */
   tasks: z.int(),
   tasksMeasured: z.int(),
-  usage: renamedFrom('use', z.object({ ...measured, ...containers }).optional()),
+  usage: z.object({ ...measured, ...containers }).optional(),
 });
 export type ServiceUsage = z.infer<typeof ServiceUsage>;
 
@@ -82,27 +78,24 @@ export const NodeUsage = z.object({
   memoryReservedBytes: z.int(),
   memoryTotalBytes: z.int(),
   /** The usage of the entire host, including processes outside tasks. */
-  usage: renamedFrom(
-    'use',
-    z
-      .object({
-        ...measured,
-        cpus: metric,
-        cpusUsed: metric,
-        load1: metric,
-        load5: metric,
-        load15: metric,
-        memoryBytes: metric,
-        memoryUsedBytes: metric,
-        /** Describes the filesystem that holds images, containers and volumes. */
-        diskBytes: metric,
-        diskUsedBytes: metric,
-        files: metric,
-        filesUsed: metric,
-        ...traffic,
-      })
-      .optional(),
-  ),
+  usage: z
+    .object({
+      ...measured,
+      cpus: metric,
+      cpusUsed: metric,
+      load1: metric,
+      load5: metric,
+      load15: metric,
+      memoryBytes: metric,
+      memoryUsedBytes: metric,
+      /** Describes the filesystem that holds images, containers and volumes. */
+      diskBytes: metric,
+      diskUsedBytes: metric,
+      files: metric,
+      filesUsed: metric,
+      ...traffic,
+    })
+    .optional(),
 });
 export type NodeUsage = z.infer<typeof NodeUsage>;
 

@@ -24,7 +24,7 @@ export const VolumePlacementView = z.object({
    */
   state: z.enum(['bound', 'unused', 'stale', 'unavailable']),
   stale: StaleVolume.optional(),
-  /** Copies and backups of the same data have the same ID. Absent for network storage and older nodes. */
+  /** Copies and backups of the same data have the same ID. Absent for network storage. */
   dataId: z.string().optional(),
   /** Increases when the data is used, moved, backed up or restored. */
   generation: z.int().optional(),

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { Bytes, endpoint } from '../schemas/endpoint.ts';
 import { HostUserView, NodeQuery, hostPage, nodeShape } from '../schemas/host-lists.ts';
 import { QueryFlag, QueryList, Ref, listShape } from '../schemas/query.ts';
-import { renamedFrom } from '../schemas/renamed-fields.ts';
 
 /** A volume on one node. Volumes with the same name on different nodes are independent. */
 export const VolumeView = z.object({
@@ -87,7 +86,7 @@ export const volumeEndpoints = {
       path: z.string(),
       items: z.array(VolumeFileView),
       /** The directory has more than the 10,000 entries that are returned. */
-      isTruncated: renamedFrom('isCut', z.boolean()),
+      isTruncated: z.boolean(),
     }),
   }),
   downloadVolumeFile: endpoint({

@@ -34,7 +34,7 @@ export interface Endpoint<
   readonly response: R;
   /** An example request body. */
   readonly example?: z.input<B>;
-  /** Marks the released name and path of a renamed operation. They still work, but are not documented. */
+  /** Marks an undocumented path of another operation, which the CLI of the previous release calls. */
   readonly aliasOf?: string;
 }
 

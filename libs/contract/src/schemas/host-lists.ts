@@ -11,7 +11,7 @@ export const nodeShape = { nodeId: z.string(), node: z.string() };
  */
 export const MissingNode = z.object({
   ...nodeShape,
-  code: z.enum(['down', 'version', 'timeout', 'failed']),
+  code: z.enum(['down', 'timeout', 'failed']),
   reason: z.string(),
 });
 export type MissingNode = z.infer<typeof MissingNode>;

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 
-import type { HostRequirement, HostPermission, Role } from '@skep/model';
+import type { HostPermission, Role } from '@skep/model';
 
 /** Every permission that an endpoint or WebSocket can require, as `<kind>.<verb>`. */
 export const PERMISSIONS = [
@@ -54,55 +54,6 @@ export const PERMISSIONS = [
 ] as const;
 
 export type Permission = (typeof PERMISSIONS)[number];
-
-/**
- * The permissions of version 0.1.0, whose client rejects a response with any other name in `MeView.permissions`. This
- * list never grows.
- */
-export const BASE_PERMISSIONS: readonly Permission[] = [
-  'cluster.read',
-  'cluster.write',
-  'joinToken.read',
-  'joinToken.rotate',
-  'cluster.backup',
-  'unlockKey.read',
-  'unlockKey.rotate',
-  'node.read',
-  'node.operate',
-  'node.write',
-  'service.read',
-  'service.operate',
-  'service.write',
-  'task.read',
-  'task.logs',
-  'task.exec',
-  'network.read',
-  'network.write',
-  'secret.read',
-  'secret.write',
-  'config.read',
-  'config.write',
-  'stack.read',
-  'stack.write',
-  'event.read',
-  'audit.read',
-  'token.own',
-  'token.all',
-  'user.read',
-  'user.write',
-  'setup.write',
-];
-
-/** The permissions of version 0.2.0, whose client rejects any other name. This list never grows. */
-export const ROLE_LIST_PERMISSIONS: readonly Permission[] = [
-  ...BASE_PERMISSIONS,
-  'container.logs',
-  'container.exec',
-  'container.write',
-  'image.write',
-  'volume.read',
-  'volume.write',
-];
 
 /** What an endpoint requires: a permission, authentication only, or nothing. */
 export type Access = Permission | 'signed-in' | 'public';
@@ -194,21 +145,13 @@ export function roleHolds(
   return permissionsOf(role, deployerPermissions).includes(permission);
 }
 
-/**
- * Whether a role may deploy a service that has a host requirement. A cluster from before host permissions has no list,
- * and there every user who can change services keeps the access that they had.
- */
+/** Whether a role may give a service this kind of host access. */
 export function holdsHostRight(
   role: z.infer<typeof Role>,
-  requirement: HostRequirement,
-  deployerPermissions: readonly HostPermission[] | undefined,
+  right: HostPermission,
+  deployerPermissions: readonly HostPermission[],
 ): boolean {
-  if (role === 'admin') {
-    return true;
-  }
-  return deployerPermissions === undefined
-    ? requirement.isNew !== true
-    : role === 'deployer' && deployerPermissions.includes(requirement.right);
+  return role === 'admin' || (role === 'deployer' && deployerPermissions.includes(right));
 }
 
 /** Replaces a sensitive value in responses to viewers and operators; see `maskSensitiveValues` of the cluster. */

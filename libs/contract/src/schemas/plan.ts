@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { ServiceSpec } from '@skep/model';
 
 import { FieldProblem } from './problem.ts';
-import { renamedFrom } from './renamed-fields.ts';
 
 /** One changed field: a JSON path in the spec, with the values before and after. Secret values never appear. */
 export const FieldChange = z.strictObject({
@@ -39,9 +38,7 @@ export const PlanAction = z.strictObject({
   tasksRestarted: z.int().nonnegative(),
   tasksStopped: z.int().nonnegative(),
   /** Tasks that could not be scheduled, and why. */
-  waiting: z
-    .strictObject({ tasks: z.int().positive(), reason: renamedFrom('because', z.string()) })
-    .optional(),
+  waiting: z.strictObject({ tasks: z.int().positive(), reason: z.string() }).optional(),
 });
 export type PlanAction = z.infer<typeof PlanAction>;
 
@@ -93,14 +90,6 @@ export const stackInputShape = {
   /** Whether to revert drift since the last deploy. Default false. */
   reset: z.boolean().optional(),
 };
-
-/** The input without a revision, as the first released client exported it. */
-export const StackInput = z.strictObject({
-  source: stackInputShape.source.unwrap(),
-  variables: stackInputShape.variables,
-  files: stackInputShape.files,
-});
-export type StackInput = z.infer<typeof StackInput>;
 
 type StackTarget = Readonly<Partial<Record<keyof typeof stackInputShape, unknown>>>;
 

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { GitCommit, StackGit } from '@skep/model';
 
 import { DeploymentSummary } from './deployment-view.ts';
-import { renamedFrom } from './renamed-fields.ts';
 
 const shape = StackGit.shape;
 
@@ -30,7 +29,7 @@ export const StackGitView = z.strictObject({
   ...StackGitSummary.shape,
   paths: shape.paths,
   secret: shape.secret,
-  pollIntervalMs: renamedFrom('everyMs', shape.everyMs),
+  pollIntervalMs: shape.everyMs,
   /** The webhook's path on any manager. */
   webhook: z.strictObject({ path: z.string() }).optional(),
   variables: z.array(z.string()),
@@ -46,9 +45,9 @@ export const StackGitView = z.strictObject({
   /** The stack has since been deployed from another source. The next commit or manual sync replaces that deploy. */
   isReplaced: z.boolean(),
   /** Absent until the current leader has polled the repository. */
-  lastPollAtMs: renamedFrom('lookedAtMs', z.int().optional()),
+  lastPollAtMs: z.int().optional(),
   /** Absent if the stack syncs only by webhook or on request. */
-  nextPollAtMs: renamedFrom('nextLookAtMs', z.int().optional()),
+  nextPollAtMs: z.int().optional(),
   /** The trusted SSH host keys, in the format of `ssh-keygen -l`. */
   hostKeys: z.array(z.string()).optional(),
 });

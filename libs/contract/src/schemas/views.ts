@@ -26,7 +26,6 @@ import {
 
 import { DeploymentSummary } from './deployment-view.ts';
 import { PERMISSIONS } from './permission.ts';
-import { renamedFrom } from './renamed-fields.ts';
 import { StackGitSummary } from './stack-git-view.ts';
 import { whyShape } from './why.ts';
 
@@ -52,7 +51,7 @@ export const CaRotationView = z.strictObject({
   to: RootCaView,
 });
 
-export const ClusterView = z.strictObject({
+export const ClusterRow = z.strictObject({
   id: clusterShape.id,
   version: clusterShape.version,
   createdAtMs: clusterShape.createdAtMs,
@@ -64,10 +63,10 @@ export const ClusterView = z.strictObject({
   addressPools: clusterShape.addressPools,
   subnetPrefixLength: clusterShape.subnetPrefixLength,
   dataPathPort: clusterShape.dataPathPort,
-  deployerPermissions: renamedFrom('deployerRights', clusterShape.deployerRights),
+  deployerPermissions: clusterShape.deployerRights,
   volumeFailover: clusterShape.volumeFailover,
-  /** The effective values. Absent before 0.4.0. */
-  failover: FailoverSettings.optional(),
+  /** The effective values. */
+  failover: FailoverSettings,
   /** The values of `failover` that were set explicitly. */
   failoverOverrides: clusterShape.failover,
   restrictLoopback: clusterShape.restrictLoopback,
@@ -91,6 +90,24 @@ export const ClusterView = z.strictObject({
   caForceRotate: clusterShape.caForceRotate,
   recovery: clusterShape.recovery,
 });
+export type ClusterRow = z.infer<typeof ClusterRow>;
+
+/** The cluster in a REST response. A manager of the previous release can omit these settings. */
+export const ClusterView = ClusterRow.partial({
+  deployerPermissions: true,
+  volumeFailover: true,
+  restrictLoopback: true,
+  publishIpv6: true,
+  portTakeoverDelayMs: true,
+  strictNodeAddresses: true,
+  portReadiness: true,
+  startFirst: true,
+  pinDigests: true,
+  maskSensitiveValues: true,
+  logDriver: true,
+  historyRetentionMs: true,
+  systemReserved: true,
+});
 export type ClusterView = z.infer<typeof ClusterView>;
 
 export const JoinTokensView = z.strictObject({ worker: z.string(), manager: z.string() });
@@ -104,7 +121,7 @@ export type UnlockKeyView = z.infer<typeof UnlockKeyView>;
 export const SavedHistoryView = z.strictObject({
   ...SavedHistory.omit({ isCut: true }).shape,
   /** Older records were omitted. */
-  isTruncated: renamedFrom('isCut', SavedHistory.shape.isCut),
+  isTruncated: SavedHistory.shape.isCut,
 });
 export type SavedHistoryView = z.infer<typeof SavedHistoryView>;
 
@@ -153,7 +170,7 @@ export const RaftView = z.strictObject({
    * The health of this manager's log disk. With a slow or full disk, it yields leadership if another manager can lead.
    */
   disk: z.enum(['ok', 'slow', 'full']),
-  /** Statistics of the local Raft log. Absent from older managers. */
+  /** Statistics of the local Raft log. */
   log: z
     .strictObject({
       /** Entries since the last snapshot. */
@@ -163,10 +180,10 @@ export const RaftView = z.strictObject({
     })
     .optional(),
   /** This manager no longer applies the changes that the rest of the cluster commits. */
-  isStalled: renamedFrom('isLeftBehind', z.boolean().optional()),
+  isStalled: z.boolean().optional(),
   members: z.array(RaftMemberView),
   /** "3 voters, 3 reachable: fault tolerance 1" */
-  summary: renamedFrom('sentence', z.string()),
+  summary: z.string(),
   /** Recommended actions. Empty when the managers are healthy. */
   advice: z.array(z.string()),
 });
@@ -176,7 +193,7 @@ export const NodeView = z.strictObject({
   ...Node.shape,
   ...whyShape,
   /** The part of the node's capacity that tasks cannot reserve. */
-  systemReserved: clusterShape.systemReserved,
+  systemReserved: clusterShape.systemReserved.optional(),
 });
 export type NodeView = z.infer<typeof NodeView>;
 
@@ -197,7 +214,7 @@ export const ServiceView = z.strictObject({
   /** Only in the response to a change: the deployment that it started. */
   deploymentId: z.string().optional(),
   tasks: TaskCounts,
-  /** Absent in the response to a change, and up to 0.2.0. */
+  /** Absent in the response to a change. */
   slots: SlotCounts.optional(),
   ...whyShape,
 });
@@ -249,7 +266,7 @@ export const StackView = z.strictObject({
   }).shape,
   /** The newest revision that served. */
   lastGoodRevision: z.int().positive().optional(),
-  /** The revision that a rollback restores by default, or null if there is none. Absent up to 0.3.0. */
+  /** The revision that a rollback restores by default, or null if there is none. */
   rollbackRevision: z.int().positive().nullable().optional(),
   /** Why the automatic rollback of the current revision was rejected. */
   rollbackError: z.string().optional(),
@@ -264,7 +281,7 @@ export const StackView = z.strictObject({
   /** Present while services of the stack sleep. */
   sleepingServices: z.int().positive().optional(),
   tasks: TaskCounts,
-  /** The sum over the stack's services. Absent up to 0.2.0. */
+  /** The sum over the stack's services. */
   slots: SlotCounts.optional(),
 });
 export type StackView = z.infer<typeof StackView>;
@@ -299,7 +316,7 @@ export type ServiceRevisionView = z.infer<typeof ServiceRevisionView>;
 
 export const UserView = z.strictObject({
   ...User.omit({ passwordHash: true, secondFactor: true, mayEnrollUntilMs: true, link: true }).shape,
-  /** The types of the user's second factors: `totp`, `passkey`. Absent before 0.4.0. */
+  /** The types of the user's second factors: `totp`, `passkey`. */
   secondFactors: z.array(z.string()).optional(),
   /** Present if the user must set up a second factor at the next sign-in. */
   mustEnroll: z.boolean().optional(),
@@ -329,16 +346,9 @@ export const PasswordLinkView = z.strictObject({
 });
 export type PasswordLinkView = z.infer<typeof PasswordLinkView>;
 
-/**
- * Clients before 0.3.0 reject the role `metrics`. Unless the header `x-skep-client-version` names a later version, such a
- * token has `role: viewer` and its true role here.
- */
-const actualRole = z.string().optional();
-
 export const TokenView = z.strictObject({
   ...ApiToken.omit({ tokenSha256: true, certificate: true }).shape,
   ownerName: z.string(),
-  actualRole,
 });
 export type TokenView = z.infer<typeof TokenView>;
 
@@ -349,15 +359,14 @@ export const MeView = z.strictObject({
   name: z.string(),
   userId: z.string().optional(),
   role: Role,
-  actualRole,
   via: z.enum(['session', 'token', 'local']),
   /** The ID of the caller's API token. */
   tokenId: z.string().optional(),
   /** Set for a user of the identity provider, who has no password. */
   isSsoUser: z.literal(true).optional(),
-  /** Only the names that the version in the header `x-skep-client-version` accepts. The default is 0.1.0. */
+  /** Every permission of the caller. New versions add names. */
   permissions: z.array(z.enum(PERMISSIONS)),
-  /** Every permission of the caller; new versions add names. Absent from managers before 0.3.0. */
+  /** The same list as `permissions`. */
   allPermissions: z.array(z.string()).optional(),
   /** The project to which the permissions apply: the selected one, or else the caller's only one. Absent for `default`. */
   project: z.string().optional(),

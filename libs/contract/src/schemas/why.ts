@@ -2,8 +2,6 @@ import { z } from 'zod';
 
 import { TaskState } from '@skep/model';
 
-import { renamedFrom } from './renamed-fields.ts';
-
 /** A problem with its start time and remedy, in the language of the request (`Accept-Language`: en or fr). */
 export const WhyView = z.strictObject({
   /** A stable, machine-readable code. */
@@ -43,7 +41,7 @@ export const ExplainView = z.strictObject({
         z.strictObject({
           id: z.string(),
           name: z.string(),
-          reasons: renamedFrom('lacks', z.array(z.string())),
+          reasons: z.array(z.string()),
         }),
       ),
       /** The smallest single change that would make the task schedulable. */

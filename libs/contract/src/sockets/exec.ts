@@ -68,7 +68,7 @@ export const ExecKept = z.object({
 export type ExecKept = z.infer<typeof ExecKept>;
 
 export const ExecServerFrame = z.discriminatedUnion('t', [
-  /** `session` is absent without `keep`, and on older nodes. */
+  /** `session` is absent without `keep`. */
   z.object({
     t: z.literal('started'),
     /** Either `taskId` or `container` is set, according to the path. */

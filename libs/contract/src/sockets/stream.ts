@@ -6,7 +6,7 @@ import type { DeploymentSummary } from '../schemas/deployment-view.ts';
 import type { Permission } from '../schemas/permission.ts';
 import type { StackGitSummary } from '../schemas/stack-git-view.ts';
 import type {
-  ClusterView,
+  ClusterRow,
   ConfigView,
   DependencyState,
   ManagerView,
@@ -64,7 +64,7 @@ export interface StackRow
 
 /** The columns of each topic. An absent column is `null`, both in a snapshot and in a delta that removes it. */
 export interface StreamRows {
-  readonly cluster: ClusterView;
+  readonly cluster: ClusterRow;
   readonly nodes: Node;
   readonly services: Service;
   readonly tasks: TaskRow;
@@ -141,7 +141,7 @@ export type StreamServerFrame =
       readonly perms: readonly Permission[];
       /** The project to which `perms` apply. Absent for the default project. */
       readonly project?: string | undefined;
-      /** Whether the stream can omit objects of other projects or stacks. Absent before 0.4.0. */
+      /** Whether the stream can omit objects of other projects or stacks. */
       readonly isFiltered?: boolean;
       readonly resumed: boolean;
       readonly managers: readonly ManagerView[];

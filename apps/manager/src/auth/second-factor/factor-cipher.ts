@@ -33,7 +33,7 @@ export class FactorCipher {
     this.#cipher = new HistoryCipher(historyKeyOf(requireCluster(tx)));
   }
 
-  /** An older manager returns the fields of a user that it does not know, so the store has no plaintext secret. */
+  /** The stored user has no plaintext secret, so no view of it can reveal one. */
   encryptSecret(userId: string, secret: string): string {
     return this.#encrypt(secret, `TOTP secret of ${userId}`);
   }

@@ -3,7 +3,7 @@ import { SwarmError } from '@skep/kernel';
 import type { User } from '@skep/model';
 import { passkeysOf, totpOf } from '@skep/orchestrator/control/second-factor';
 
-/** Returns the error for a correct password that is not enough. Released clients show only its message. */
+/** Returns the error for a correct password that is not enough. */
 export function secondFactorNeeded(user: User): SwarmError {
   const secondFactor: SecondFactorPrompt = {
     step: user.secondFactor === undefined ? 'enroll' : 'verify',
@@ -15,9 +15,7 @@ export function secondFactorNeeded(user: User): SwarmError {
     secondFactor.step === 'enroll'
       ? `user ${user.name} must set up a second factor`
       : `user ${user.name} needs a second factor in addition to the password`;
-  return new SwarmError(
-    'unauthenticated',
-    `${reason}; sign in to the console, or use "swarm login" of version 0.4.0 or later`,
-    { details: { secondFactor } },
-  );
+  return new SwarmError('unauthenticated', `${reason}; sign in to the console, or use "swarm login"`, {
+    details: { secondFactor },
+  });
 }

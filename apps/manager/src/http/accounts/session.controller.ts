@@ -15,7 +15,6 @@ import { SessionService, type OpenedSession } from '../../auth/session.service.t
 import { SetupService } from '../../auth/setup.service.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { acceptedPermissions, withAcceptedRole } from '../../request/released-clients.ts';
 import { contextOf, type Caller } from '../../request/request-context.ts';
 import { toMeView } from '../../views/views.ts';
 import { UsersService } from './users.service.ts';
@@ -103,29 +102,25 @@ export class SessionController {
   }
 
   @Handles('getMe')
-  getMe(@From() caller: Caller, @Req() request: Request): MeView {
+  getMe(@From() caller: Caller): MeView {
     const sso = this.controlPlane.view((tx) => tx.get('user', caller.principal.userId ?? '')?.sso);
-    return { ...this.#toView(request, caller.principal), ...(sso === undefined ? {} : { isSsoUser: true }) };
+    return { ...this.#toView(caller.principal), ...(sso === undefined ? {} : { isSsoUser: true }) };
   }
 
   @Handles('extendSession')
-  async extendSession(@From() caller: Caller, @Req() request: Request): Promise<MeView> {
+  async extendSession(@From() caller: Caller): Promise<MeView> {
     const { principal } = caller;
     if (principal.sessionId === undefined || !this.sessions.needsExtension(principal)) {
-      return this.#toView(request, principal);
+      return this.#toView(principal);
     }
     const sessionExpiresAtMs = await this.sessions.extend(principal, caller.requestId);
-    return this.#toView(request, { ...principal, sessionExpiresAtMs });
+    return this.#toView({ ...principal, sessionExpiresAtMs });
   }
 
   @Handles('updateMe')
-  async updateMe(
-    @Input() { body }: RequestOf<'updateMe'>,
-    @From() caller: Caller,
-    @Req() request: Request,
-  ): Promise<MeView> {
+  async updateMe(@Input() { body }: RequestOf<'updateMe'>, @From() caller: Caller): Promise<MeView> {
     const user = await this.users.updateSelf(caller, body);
-    return this.#toView(request, {
+    return this.#toView({
       ...caller.principal,
       ...(user.locale === undefined ? {} : { locale: user.locale }),
     });
@@ -135,13 +130,10 @@ export class SessionController {
     const { isSecure } = contextOf(request);
     const { cookie, maxAgeSeconds, principal } = session;
     response.setHeader('set-cookie', formatSessionCookie({ isSecure, value: cookie, maxAgeSeconds }));
-    return this.#toView(request, principal);
+    return this.#toView(principal);
   }
 
-  #toView(request: Request, principal: Principal): MeView {
-    return withAcceptedRole(
-      this.controlPlane.view((tx) => toMeView(tx, principal, acceptedPermissions(request))),
-      request,
-    );
+  #toView(principal: Principal): MeView {
+    return this.controlPlane.view((tx) => toMeView(tx, principal));
   }
 }

@@ -1,5 +1,4 @@
-import { Controller, Inject, Req } from '@nestjs/common';
-import type { Request } from 'express';
+import { Controller, Inject } from '@nestjs/common';
 
 import { roleHolds, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
@@ -23,7 +22,6 @@ import { Ids } from '../../core/ids.ts';
 import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
-import { withAcceptedRole } from '../../request/released-clients.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toTokenView } from '../../views/views.ts';
 
@@ -40,17 +38,13 @@ export class TokensController {
   ) {}
 
   @Handles('listTokens')
-  list(
-    @Input() { query }: RequestOf<'listTokens'>,
-    @From() { principal }: Caller,
-    @Req() request: Request,
-  ): ResponseOf<'listTokens'> {
+  list(@Input() { query }: RequestOf<'listTokens'>, @From() { principal }: Caller): ResponseOf<'listTokens'> {
     return this.controlPlane.view((tx) => {
       const visible = tx
         .list('apiToken')
         .filter((token) => token.certificate === undefined && maySee(tx, principal, token));
       const page = toPage(visible, query, ({ id, name }) => ({ id, name }));
-      const items = page.items.map((token) => withAcceptedRole(toTokenView(tx, token), request));
+      const items = page.items.map((token) => toTokenView(tx, token));
       return { ...page, items, rev: tx.logIndex };
     });
   }

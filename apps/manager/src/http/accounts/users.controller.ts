@@ -1,18 +1,10 @@
-import { Controller, Inject, Req } from '@nestjs/common';
-import type { Request } from 'express';
+import { Controller, Inject } from '@nestjs/common';
 
-import {
-  ROLE_LIST_PERMISSIONS,
-  ROLE_PERMISSIONS,
-  type RequestOf,
-  type ResponseOf,
-  type UserView,
-} from '@skep/contract';
-import { Role, UserRole } from '@skep/model';
+import { ROLE_PERMISSIONS, type RequestOf, type ResponseOf, type UserView } from '@skep/contract';
+import { Role } from '@skep/model';
 
 import { PasswordLinks } from '../../auth/password-links.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
-import { acceptsNewNames } from '../../request/released-clients.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { UsersService } from './users.service.ts';
 
@@ -24,14 +16,7 @@ export class UsersController {
   ) {}
 
   @Handles('listRoles')
-  listRoles(@Req() request: Request): ResponseOf<'listRoles'> {
-    if (!acceptsNewNames(request)) {
-      const items = UserRole.options.map((role) => ({
-        role,
-        permissions: ROLE_PERMISSIONS[role].filter((name) => ROLE_LIST_PERMISSIONS.includes(name)),
-      }));
-      return { items };
-    }
+  listRoles(): ResponseOf<'listRoles'> {
     return { items: Role.options.map((role) => ({ role, permissions: [...ROLE_PERMISSIONS[role]] })) };
   }
 

@@ -28,7 +28,7 @@ import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toTokenView, toUserView } from '../../views/views.ts';
 
-/** Released clients reject an unknown role, so a user without a cluster role is stored as a viewer. */
+/** A user without a cluster role is stored as a viewer with a flag. */
 function storedRole(role: User['role'] | 'none'): Pick<User, 'role' | 'isProjectMember'> {
   return role === 'none' ? { role: 'viewer', isProjectMember: true } : { role };
 }

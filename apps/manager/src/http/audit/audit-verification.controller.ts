@@ -40,7 +40,7 @@ export class AuditVerificationController {
     if (head === undefined) {
       throw new SwarmError(
         'failed_precondition',
-        'the audit log has no hash chain yet; it starts when all managers run version 0.4.0 or later',
+        'the audit log has no hash chain yet; it starts with the next entry',
       );
     }
     const { logIndex, ...newest } = head;

@@ -1,7 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import { assertVolumeBackupsSupported, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { withTimeout } from '@skep/io/timers';
 import type { Clock } from '@skep/kernel';
 import { formatBackupDestination, type BackupDestinationSpec, type BackupPlan } from '@skep/model';
@@ -55,9 +55,6 @@ export class BackupScheduleController {
   @Handles('putBackupSchedule')
   async set(@Input() { body }: RequestOf<'putBackupSchedule'>, @From() caller: Caller): Promise<Changed> {
     const { destination: place, frequency, retention: keep, ...rest } = body;
-    if (body.volumes !== undefined && body.volumes !== 'none') {
-      this.controlPlane.view(assertVolumeBackupsSupported);
-    }
     const input = { ...rest, place, timing: toStoredTiming(frequency), keep };
     const warnings = [
       ...(await this.#probe(

@@ -100,7 +100,7 @@ export function inListOrder(
   );
 }
 
-/** Released clients call a backup good unless it has an `error`, so a failed drill and an interruption set one. */
+/** A backup without `error` is good, so a failed drill and an interruption set one. */
 export function toRecordView(record: BackupRecord): BackupRecordView {
   const { place, history, passphraseId: _id, statusVersion: _version, ...shown } = record;
   return defined({

@@ -1,6 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
+import type { z } from 'zod';
 
-import type { ClusterView, JoinTokensView, RaftView, RequestOf, ResponseOf } from '@skep/contract';
+import type { ClusterRow, JoinTokensView, RaftView, RequestOf, ResponseOf } from '@skep/contract';
 import { syncUnlockKey, type ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
 import { type RandomBytes, isRecord, mergePatch } from '@skep/kernel';
@@ -13,7 +14,7 @@ import {
   failoverSettingsOf,
   logSettingsOf,
 } from '@skep/model';
-import { DEFAULT_SYSTEM_RESERVED, NO_SYSTEM_RESERVED } from '@skep/model/system-reserved';
+import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 import { requireCluster, rotateNetworkKeys, updateCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditLog } from '../../audit/audit-log.ts';
@@ -46,18 +47,18 @@ const ExtraSettings = Cluster.pick({
   addressPools: true,
   subnetPrefixLength: true,
 })
-  .partial()
   .extend({ deployerPermissions: Cluster.shape.deployerRights })
+  .partial()
   .strip();
 
-const LogFields = Cluster.pick({ logDriver: true, logRetention: true });
+const LogFields = Cluster.pick({ logDriver: true, logRetention: true }).partial();
 
 const AlertFields = Cluster.pick({ alertThresholds: true });
 
 const FailoverFields = Cluster.pick({ failover: true });
 const ReservationFields = Cluster.pick({ systemReserved: true });
 
-function settingsOf(cluster: ClusterView): unknown {
+function settingsOf(cluster: ClusterRow): unknown {
   const { spec, deployerPermissions, volumeFailover, restrictLoopback, maskSensitiveValues } = cluster;
   // An empty object makes the audit entry name each field that is set for the first time.
   const { driver, retention: logRetention } = logSettingsOf(cluster);
@@ -71,12 +72,12 @@ function settingsOf(cluster: ClusterView): unknown {
     subnetPrefixLength: cluster.subnetPrefixLength,
     restrictLoopback,
     publishIpv6: cluster.publishIpv6,
-    portReadiness: cluster.portReadiness ?? false,
-    startFirst: cluster.startFirst ?? false,
-    pinDigests: cluster.pinDigests ?? false,
+    portReadiness: cluster.portReadiness,
+    startFirst: cluster.startFirst,
+    pinDigests: cluster.pinDigests,
     reservedPorts: cluster.reservedPorts ?? [],
-    portTakeoverDelayMs: cluster.portTakeoverDelayMs ?? 0,
-    historyRetentionMs: cluster.historyRetentionMs ?? 0,
+    portTakeoverDelayMs: cluster.portTakeoverDelayMs,
+    historyRetentionMs: cluster.historyRetentionMs,
     strictNodeAddresses: cluster.strictNodeAddresses,
     maskSensitiveValues,
     requireSecondFactor: cluster.requireSecondFactor ?? 'off',
@@ -84,17 +85,18 @@ function settingsOf(cluster: ClusterView): unknown {
     networkKeyIntervalMs: cluster.networkKeyIntervalMs ?? DEFAULT_NETWORK_KEY_INTERVAL_MS,
     logDriver,
     logRetention,
-    systemReserved: cluster.systemReserved ?? NO_SYSTEM_RESERVED,
+    systemReserved: cluster.systemReserved,
     alertThresholds: cluster.alertThresholds ?? DEFAULT_ALERT_THRESHOLDS,
   };
 }
 
-/** Returns the log settings that a patch changes. `null` restores the default of a new cluster. */
+/** Returns the log settings that a patch changes. `null` restores the default. */
 function patchedLogFields(
   cluster: Cluster,
   { logDriver, logRetention }: Record<string, unknown>,
-): Pick<Cluster, 'logDriver' | 'logRetention'> {
-  const { driver = { name: 'json-file' }, retention } = logSettingsOf(cluster);
+): z.output<typeof LogFields> {
+  const driver = cluster.logDriver;
+  const { retention } = logSettingsOf(cluster);
   // The options of one driver are invalid for another.
   const isOtherDriver = isRecord(logDriver) && (logDriver['name'] ?? driver.name) !== driver.name;
   const merge = (current: object, patch: unknown, initial: object): unknown =>
@@ -114,9 +116,9 @@ function patchedAlertFields(
   return patch === undefined ? {} : validateValue(AlertFields, { alertThresholds });
 }
 
-/** Returns the failover settings that a patch names. `null` restores the default of a new cluster, for one or for all. */
+/** Returns the failover settings that a patch names. `null` restores the default, for one or for all. */
 function patchedFailoverFields({ failover: patch }: Record<string, unknown>): Pick<Cluster, 'failover'> {
-  const initial: Record<string, unknown> = failoverSettingsOf({ failover: { networkVolumes: false } });
+  const initial: Record<string, unknown> = failoverSettingsOf(undefined);
   const failover = isRecord(patch)
     ? Object.fromEntries(Object.entries(patch).map(([key, value]) => [key, value ?? initial[key]]))
     : patch;
@@ -125,9 +127,9 @@ function patchedFailoverFields({ failover: patch }: Record<string, unknown>): Pi
 
 /** Returns the system reservation if a patch changes it. */
 function patchedReservation(
-  { systemReserved: current = NO_SYSTEM_RESERVED }: Cluster,
+  { systemReserved: current }: Cluster,
   { systemReserved: patch }: Record<string, unknown>,
-): Pick<Cluster, 'systemReserved'> {
+): Partial<Pick<Cluster, 'systemReserved'>> {
   const systemReserved = mergeWithDefaults(current, patch, DEFAULT_SYSTEM_RESERVED);
   return patch === undefined ? {} : validateValue(ReservationFields, { systemReserved });
 }
@@ -149,7 +151,7 @@ export class ClusterController {
   ) {}
 
   @Handles('getCluster')
-  get(): ClusterView {
+  get(): ClusterRow {
     return this.controlPlane.view((tx) => toClusterView(requireCluster(tx)));
   }
 

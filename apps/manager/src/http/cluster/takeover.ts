@@ -20,7 +20,7 @@ export const takeoverProvider: FactoryProvider = {
   },
 };
 
-/** Connects the takeover controller to a manager. It uses the REST API, where a 0.1.0 leader accepts a transfer request. */
+/** Connects the takeover controller to a manager. */
 export function takeoverPorts(
   controlPlane: ControlPlane,
   { hostname, newId, log }: Pick<DutyPorts, 'hostname' | 'newId' | 'log'>,

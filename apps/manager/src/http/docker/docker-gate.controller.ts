@@ -5,7 +5,6 @@ import { z } from 'zod';
 import {
   DOCKER_GATE_PATHS,
   DockerAccessRequest,
-  FILTERS_PROJECTS_HEADER,
   type DockerGrant,
   type DockerProjects,
   type DockerServerSettings,
@@ -91,12 +90,6 @@ export class DockerGateController {
     let grant: DockerGrant;
     try {
       grant = this.#grant({ principal, scope }, body);
-      if (grant.projects !== undefined && request.headers[FILTERS_PROJECTS_HEADER] === undefined) {
-        throw new SwarmError(
-          'permission_denied',
-          `swarmd on ${this.config.hostname} is too old to separate projects, so it accepts only administrators; upgrade it, or use another manager`,
-        );
-      }
     } catch (error: unknown) {
       if (body.audit !== 'none') {
         this.failures.recordDenial(caller, note);

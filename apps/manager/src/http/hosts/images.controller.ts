@@ -2,7 +2,6 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
-import { supports } from '@skep/model';
 import { completeState, hideNames } from '@skep/store';
 
 import { HostsService, type NodeRef } from '../../agents/hosts.service.ts';
@@ -46,9 +45,6 @@ export class ImagesController {
     const nodes = await Promise.all(
       targetNodes.map(async (node) => {
         try {
-          if (body.from !== undefined) {
-            this.#assertCanPullFromPeers(node);
-          }
           const response = await this.hosts.send(node.nodeId, { ask: 'pullImage', ...requested, logins });
           if (response.isDone) {
             await this.hosts.audit(caller, node, { action: 'image.pull', target: targetOf(image) });
@@ -137,16 +133,6 @@ export class ImagesController {
       );
     }
     return exactImage(image, responses);
-  }
-
-  /** @throws SwarmError `failed_precondition` for a node that can pull only from registries. */
-  #assertCanPullFromPeers({ nodeId }: NodeRef): void {
-    if (!this.hosts.view((tx) => supports(tx.get('node', nodeId), 'imageSharing'))) {
-      throw new SwarmError(
-        'failed_precondition',
-        'its Skep version is too old to pull images from other nodes; upgrade the node',
-      );
-    }
   }
 
   #resolveNodes(refs: readonly string[] | undefined): NodeRef[] {

@@ -3,7 +3,7 @@ import { Controller, Inject } from '@nestjs/common';
 import type { MissingNode, Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
-import { imagesOf, supports, volumeIdOf, liveSpecs } from '@skep/model';
+import { imagesOf, volumeIdOf, liveSpecs } from '@skep/model';
 import { volumeNeeds } from '@skep/orchestrator';
 import { notFound } from '@skep/orchestrator/control/resolve';
 import { canSee, hideNames } from '@skep/store';
@@ -18,7 +18,7 @@ import { historyTaskIds, pruneImageNeeds } from './prune-needs.ts';
 import { isLocalOnly, planPruneOf, type HostContent, type PruneOptions } from './prune-plan.ts';
 import { seesPruneItem } from './visible-objects.ts';
 
-/** Released clients know only these kinds. */
+/** The kinds of a request that names none. */
 const DEFAULT_KINDS = ['container', 'image', 'volume'] as const;
 /** In removal order. */
 const KINDS = [...DEFAULT_KINDS, 'buildCache', 'logs'] as const;
@@ -182,10 +182,6 @@ export class PruneController {
 
   /** Never forces, so the node rejects an object that has come into use since the plan. */
   async #removeUnused(work: Work, { kind, id }: Pick<Item, 'kind' | 'id'>): Promise<void> {
-    const node = this.hosts.viewAll((tx) => tx.get('node', work.nodeId));
-    if ((kind === 'buildCache' || kind === 'logs') && !supports(node, 'diskUsage')) {
-      throw new SwarmError('failed_precondition', 'the Skep version of the node is too old; upgrade it');
-    }
     switch (kind) {
       case 'container':
         await this.#send(work, { ask: 'removeContainer', container: id, force: false, withVolumes: false });

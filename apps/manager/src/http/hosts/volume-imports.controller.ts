@@ -2,8 +2,6 @@ import { Controller, Inject, Req, Res, type StreamableFile } from '@nestjs/commo
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import { SwarmError } from '@skep/kernel';
-import { supports } from '@skep/model';
 import { VolumeIndex, assertNotInTransfer } from '@skep/orchestrator';
 import { IMPORT_ID_PREFIX } from '@skep/wire';
 
@@ -77,9 +75,6 @@ export class VolumeImportsController {
 
   #resolve({ params, query }: ImportRequest): Import {
     const host = this.hosts.resolveNode(query.node);
-    if (!this.hosts.view((tx) => supports(tx.get('node', host.nodeId), 'volumeImports'))) {
-      throw new SwarmError('unimplemented', `node ${host.node} is too old to import volumes; upgrade it`);
-    }
     return { host, volume: params.volume, transferId: `${IMPORT_ID_PREFIX}${params.import}` };
   }
 

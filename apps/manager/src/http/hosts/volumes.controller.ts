@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import { Controller, Inject, Req, Res, type StreamableFile } from '@nestjs/common';
 import { SwarmError } from '@skep/kernel';
 import { isPluginDriver } from '@skep/model';
-import { VolumeIndex, assertNotInTransfer, canTransfer, removalRisk } from '@skep/orchestrator';
+import { VolumeIndex, assertNotInTransfer, removalRisk } from '@skep/orchestrator';
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
@@ -52,9 +52,8 @@ export class VolumesController {
   ): Promise<ResponseOf<'removeVolume'>> {
     const { volume } = params;
     const host = this.hosts.resolveNode(query.node);
-    const canRemoveTasks = this.hosts.viewAll((tx) => {
+    this.hosts.viewAll((tx) => {
       assertNotInTransfer(new VolumeIndex(tx), { name: volume, nodeId: host.nodeId });
-      return canTransfer(tx.get('node', host.nodeId));
     });
     const risk = query.force === true ? undefined : await this.#removalRisk(host.nodeId, volume);
     if (risk !== undefined) {
@@ -66,7 +65,7 @@ export class VolumesController {
     await this.hosts.send(host.nodeId, {
       ask: 'removeVolume',
       volume,
-      ...(canRemoveTasks ? { withEndedTasks: true } : {}),
+      withEndedTasks: true,
     });
     await this.hosts.audit(caller, host, { action: 'volume.remove', target: targetOf(volume) });
     return { ...host, volume };

@@ -184,7 +184,7 @@ export class StackGitController {
   }
 
   @Handles('lookAtStackGit')
-  syncByReleasedPath(
+  syncByAlias(
     @Input() request: RequestOf<'syncStackGit'>,
     @From() caller: Caller,
   ): Promise<StackGitDeployed> {
@@ -224,7 +224,7 @@ export class StackGitController {
     return this.sync.current;
   }
 
-  /** A request without the setting keeps the stored one, because released clients do not know it. */
+  /** A request without the setting keeps the stored one. */
   #buildSetting(name: string, requested: StackGit['build'] | null): StackGit['build'] {
     return requested === undefined
       ? this.controlPlane.view((tx) => tx.byName('stack', name)?.git?.build)

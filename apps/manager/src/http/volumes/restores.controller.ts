@@ -53,7 +53,7 @@ export class RestoresController {
     return { ...value, rev };
   }
 
-  /** The released operation: the same request follows the restore until it is done. */
+  /** Repeating the request follows the restore until it is done. */
   @Handles('restoreVolume')
   async follow(
     @Input() request: RequestOf<'restoreVolume'>,

@@ -43,7 +43,7 @@ function dataOf({
   users = [],
 }: Volume): Pick<VolumePlacementView, 'dataId' | 'generation' | 'owner' | 'hasData'> {
   if (observed?.lineage === undefined) {
-    // An older node examines a directory only before its first use.
+    // Without a lineage, `hasData` of a directory describes the time before its first use.
     return { hasData: isDataDirectory(name) && users.length > 0 ? undefined : observed?.hasData };
   }
   const { dataId, clock, owner } = observed.lineage;
