@@ -11,8 +11,7 @@ import { usePolling } from './use-polling.ts';
 const INTERVAL_MS = 180_000;
 
 /**
- * Polls the last hour's usage of all nodes, all services or the cluster in one request, keyed by ID. The map is empty
- * with older managers, and pages then show only current usage.
+ * Polls the last hour's usage of all nodes, all services or the cluster in one request, keyed by ID.
  */
 export function useTrends(
   of: Exclude<QueryOf<'listUsageTrends'>['of'], 'tasks'>,

@@ -31,7 +31,7 @@ function pollIntervalMs(page: { readonly items: readonly Measured[] } | undefine
 }
 
 /**
- * Polls usage. Older managers have no usage data, and a new leader has none yet. The result is then empty, and pages
+ * Polls usage. A new leader has no usage data yet. The result is then empty, and pages
  * show only reservations.
  */
 function useUsage<T extends Measured>(

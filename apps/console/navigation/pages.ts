@@ -105,8 +105,6 @@ export const PAGES = {
     section: 'applications',
     shortcut: 'g o',
   },
-  // Redirects to the applications.
-  stacks: { path: '/stacks', parent: 'overview', shortcut: 'g t' },
   stack: { path: '/stack', names: ['name'], query: query<StackQuery>(), parent: 'overview' },
   newStack: { path: '/stacks/new', names: ['from'], query: query<NewStackQuery>(), parent: 'overview' },
   services: {

@@ -15,7 +15,6 @@ export type DockTab = {
       /** The final state. A reload shows it again instead of starting a new shell. */
       readonly over?: ShellState;
     })
-  /** Tabs stored by an older version have no view. */
   | { readonly kind: 'logs'; readonly select: LogsSelect; readonly view?: PinnedView }
 );
 

@@ -15,7 +15,6 @@ import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 
 const GAP_CODES = [
   'unreachable',
-  'outdated',
   'busy',
   'slowPattern',
   'unreadable',

@@ -15,7 +15,7 @@ export type DraftTarget =
   /** An empty name means a new stack. */
   | { readonly kind: 'stack'; readonly name: string };
 
-/** Each project has its own drafts. Those of the default project keep the keys of earlier versions. */
+/** Each project has its own drafts. Those of the default project have no project in their keys. */
 export function draftKeyPrefix(clusterId: string, user: string, project = DEFAULT_PROJECT): string {
   return `${clusterId}/${user}/${project === DEFAULT_PROJECT ? '' : `@${project}/`}`;
 }

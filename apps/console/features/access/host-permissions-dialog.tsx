@@ -6,7 +6,7 @@ import { useTranslations } from 'use-intl';
 import { useSyncedCall } from '../../api/call.ts';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
-import { HOST_PERMISSIONS, grantedHostPermissions, type AccessRules } from './permissions.ts';
+import { HOST_PERMISSIONS, type AccessRules } from './permissions.ts';
 
 interface HostPermissionsDialogProps {
   readonly granted: AccessRules['deployerPermissions'];
@@ -17,7 +17,7 @@ interface HostPermissionsDialogProps {
 export function HostPermissionsDialog({ granted, onClose }: HostPermissionsDialogProps) {
   const t = useTranslations('roles');
   const syncedCall = useSyncedCall();
-  const [selected, setSelected] = useState(grantedHostPermissions(granted));
+  const [selected, setSelected] = useState(granted);
   const action = () => syncedCall('patchCluster', { body: { deployerPermissions: selected } });
   return (
     <ActionDialog

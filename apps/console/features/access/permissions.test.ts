@@ -4,13 +4,7 @@ import { PERMISSIONS, PROJECT_ROLES, ROLE_PERMISSIONS, holdsHostRight, roleHolds
 import { HostPermission, Role } from '@skep/model';
 
 import { messages } from '../../i18n/en.ts';
-import {
-  HOST_PERMISSIONS,
-  ROLES,
-  permissionsByResource,
-  grantedHostPermissions,
-  checkAccess,
-} from './permissions.ts';
+import { HOST_PERMISSIONS, ROLES, permissionsByResource, checkAccess } from './permissions.ts';
 
 const roles = Role.options.map((role) => ({ role, permissions: [...ROLE_PERMISSIONS[role]] }));
 
@@ -45,12 +39,6 @@ test.each([[undefined], [[]], [['host.paths' as const]]])(
     }
   },
 );
-
-test('deployers hold all host permissions when the setting is absent', () => {
-  expect(grantedHostPermissions(undefined)).toEqual(HostPermission.options);
-  expect(grantedHostPermissions([])).toEqual([]);
-  expect(grantedHostPermissions(['host.paths'])).toEqual(['host.paths']);
-});
 
 test('a denial names the lowest sufficient role, and a disabled user has no access', () => {
   const rules = { roles, deployerPermissions: ['host.paths' as const] };

@@ -1,5 +1,5 @@
 import type {
-  ClusterView,
+  ClusterRow,
   NEVER_BOUND_IN_DEFAULT,
   Permission,
   ProjectRoleView,
@@ -12,7 +12,7 @@ import { DEFAULT_PROJECT } from '@skep/model/project-names';
 
 export type Role = RoleView['role'];
 export type UserRole = UserView['role'];
-export type HostPermission = NonNullable<ClusterView['deployerPermissions']>[number];
+export type HostPermission = ClusterRow['deployerPermissions'][number];
 /** An API permission, or a permission for a service to access its host. */
 export type AnyPermission = Permission | HostPermission;
 
@@ -22,8 +22,7 @@ export const HOST_PERMISSIONS: readonly HostPermission[] = ['host.paths', 'host.
 
 export interface AccessRules {
   readonly roles: ResponseOf<'listRoles'>['items'];
-  /** Absent in clusters that predate host permissions. */
-  readonly deployerPermissions: ClusterView['deployerPermissions'];
+  readonly deployerPermissions: ClusterRow['deployerPermissions'];
 }
 
 export interface ProjectRules {
@@ -45,13 +44,6 @@ export type AccessDecision =
   | { readonly kind: 'bound'; readonly binding: RoleBindingView }
   | { readonly kind: 'denied'; readonly needs: Role };
 
-/** Returns the host permissions of deployers. They hold all of them while the setting is absent. */
-export function grantedHostPermissions(
-  granted: AccessRules['deployerPermissions'],
-): readonly HostPermission[] {
-  return granted ?? HOST_PERMISSIONS;
-}
-
 function isHostPermission(permission: AnyPermission): permission is HostPermission {
   return HOST_PERMISSIONS.includes(permission as HostPermission);
 }
@@ -64,10 +56,7 @@ export function hasPermission(
   if (!isHostPermission(permission)) {
     return roles.find((each) => each.role === role)?.permissions.includes(permission) ?? false;
   }
-  return (
-    role === 'admin' ||
-    (role === 'deployer' && grantedHostPermissions(deployerPermissions).includes(permission))
-  );
+  return role === 'admin' || (role === 'deployer' && deployerPermissions.includes(permission));
 }
 
 /** The type keeps this copy equal to the list in the contract. */

@@ -12,7 +12,7 @@ import { useRows } from '../../live/live.tsx';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { Banner, Panel } from '../../ui/layout/panel.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -21,7 +21,6 @@ import {
   HOST_PERMISSIONS,
   ROLES,
   permissionsByResource,
-  grantedHostPermissions,
   hasPermission,
   type AccessRules,
 } from './permissions.ts';
@@ -138,10 +137,9 @@ function HostPermissions({ granted }: { readonly granted: AccessRules['deployerP
       isSpaced
     >
       <p className="text-muted">{t('hostPermissionsText')}</p>
-      {granted === undefined ? <Banner tone="warn">{t('hostPermissionsUnset')}</Banner> : null}
       <ul className="space-y-2">
         {HOST_PERMISSIONS.map((permission) => {
-          const isGranted = grantedHostPermissions(granted).includes(permission);
+          const isGranted = granted.includes(permission);
           return (
             <li key={permission} className="flex items-start gap-2">
               <StateGlyph

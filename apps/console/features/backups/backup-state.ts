@@ -5,18 +5,7 @@ export type Backup = ResponseOf<'listBackups'>['items'][number];
 
 export type StackSchedule = NonNullable<BackupScheduleView['stacks']>[number];
 
-/** Managers up to 0.3.0 do not report the state. */
-function stateOf(backup: Backup): NonNullable<Backup['state']> {
-  if (backup.state !== undefined || backup.rev === undefined) {
-    return backup.state ?? 'failed';
-  }
-  if (backup.error !== undefined) {
-    return 'damaged';
-  }
-  return failedParts(backup).length > 0 ? 'incomplete' : 'good';
-}
-
-export const isGood = (backup: Backup): boolean => stateOf(backup) === 'good';
+export const isGood = (backup: Backup): boolean => backup.state === 'good';
 
 export const hasVolumes = ({ volumes = [] }: Backup): boolean => volumes.length > 0;
 
@@ -40,7 +29,7 @@ export function failedParts({ volumes = [], images = [] }: Backup): readonly str
 /** The size of a backup with its volumes and images, or what it added to the destination after deduplication. */
 export function bytesOf(backup: Backup, kind: 'sizeBytes' | 'uploadedBytes'): number | undefined {
   const { sizeBytes, volumes = [], images = [] } = backup;
-  // Version 0.2.0 uploaded every volume in full.
+  // A part without `uploadedBytes` was uploaded in full.
   const parts = [...volumes, ...images].map((part) => part[kind] ?? part.sizeBytes ?? 0);
   return sizeBytes === undefined ? undefined : parts.reduce((sum, bytes) => sum + bytes, sizeBytes);
 }
@@ -55,7 +44,7 @@ const STATES = {
 export function backupState(backup: Backup): ViewState {
   return backup.isKeptForVolumes === true && isGood(backup)
     ? { family: 'off', glyph: 'paused', label: 'backup.keptForVolumes' }
-    : STATES[stateOf(backup)];
+    : STATES[backup.state];
 }
 
 /** Object kinds in a backup's summary, in display order. */

@@ -191,7 +191,7 @@ export function timingOf(form: ScheduleForm): BodyOf<'putStackBackupSchedule'> {
   };
 }
 
-/** Omits an unchanged drill interval, because managers up to 0.3.0 reject the field. */
+/** Omits an unchanged drill interval, which the manager keeps. */
 export function bodyOf(form: ScheduleForm, saved?: BackupScheduleView): BodyOf<'putBackupSchedule'> {
   return {
     destination: destinationOf(form),

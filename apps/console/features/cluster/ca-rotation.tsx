@@ -20,8 +20,8 @@ type Rotation = NonNullable<CaStatusView['rotation']>;
 const POLL_MS = 1_000;
 const NODES_SHOWN_MAX = 50;
 /** Nodes that block the rotation come first. */
-const STATES = ['failed', 'outdated', 'offline', 'pending', 'done'] as const;
-const FAMILIES = { failed: 'bad', outdated: 'warn', offline: 'warn', pending: 'off', done: 'ok' } as const;
+const STATES = ['failed', 'offline', 'pending', 'done'] as const;
+const FAMILIES = { failed: 'bad', offline: 'warn', pending: 'off', done: 'ok' } as const;
 
 /** The progress of a CA rotation on each node. */
 export function CaRotationProgress() {

@@ -3,7 +3,7 @@
 import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import type { ClusterView } from '@skep/contract';
+import type { ClusterRow } from '@skep/contract';
 import { DEFAULT_LOG_RETENTION } from '@skep/model/defaults';
 
 import { useRows } from '../../live/live.tsx';
@@ -87,8 +87,8 @@ function Setting({
   );
 }
 
-function Settings({ cluster }: { readonly cluster: ClusterView }) {
-  const { spec, historyRetentionMs = 0 } = cluster;
+function Settings({ cluster }: { readonly cluster: ClusterRow }) {
+  const { spec, historyRetentionMs } = cluster;
   const t = useTranslations('cluster');
   const duration = useDuration();
   return (
@@ -205,7 +205,7 @@ function JoinTokensPanel() {
   );
 }
 
-function RootCertificate({ cluster: { ca, caRotation } }: { readonly cluster: ClusterView }) {
+function RootCertificate({ cluster: { ca, caRotation } }: { readonly cluster: ClusterRow }) {
   const blocked = useBlocked('cluster.write');
   const [isRotating, setRotating] = useState(false);
   const t = useTranslations('cluster');

@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { ClusterView } from '@skep/contract';
+import type { ClusterRow } from '@skep/contract';
 import { encryptionProblemOf, isEncryptedNetwork, wireGuardIdentityOf } from '@skep/model/network-encryption';
 
 import { useSyncedCall } from '../../api/call.ts';
@@ -18,7 +18,7 @@ const NAMES_MAX = 8;
 export function EncryptionPanel({
   cluster,
 }: {
-  readonly cluster: Pick<ClusterView, 'encryptNetworks' | 'networkKeyGeneration'>;
+  readonly cluster: Pick<ClusterRow, 'encryptNetworks' | 'networkKeyGeneration'>;
 }) {
   const t = useTranslations('settings.encryption');
   const blocked = useBlocked('cluster.write');

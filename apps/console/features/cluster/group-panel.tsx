@@ -3,9 +3,8 @@
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { ClusterView } from '@skep/contract';
+import type { ClusterRow } from '@skep/contract';
 import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model/defaults';
-import { NO_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 
 import { useDuration, Bytes, Cpus } from '../../ui/format/quantity.tsx';
 import { Fact, Facts } from '../../ui/layout/panel.tsx';
@@ -15,19 +14,15 @@ import { SettingsPanel } from './settings-panel.tsx';
 
 interface GroupPanelProps {
   readonly group: Exclude<SettingGroup, 'general'>;
-  readonly cluster: ClusterView;
+  readonly cluster: ClusterRow;
 }
 
 /** Shows the values of one group of settings. */
 export function GroupPanel({ group, cluster }: GroupPanelProps) {
   const t = useTranslations('cluster');
   const duration = useDuration();
-  const {
-    failover,
-    alertThresholds = DEFAULT_ALERT_THRESHOLDS,
-    systemReserved = NO_SYSTEM_RESERVED,
-  } = cluster;
-  const { reservedPorts = [], portTakeoverDelayMs = 0 } = cluster;
+  const { failover, alertThresholds = DEFAULT_ALERT_THRESHOLDS, systemReserved } = cluster;
+  const { reservedPorts = [], portTakeoverDelayMs } = cluster;
   const facts: Record<typeof group, Record<string, ReactNode> | undefined> = {
     failover: failover && {
       ...Object.fromEntries(

@@ -1,10 +1,10 @@
-import type { ClusterView } from '@skep/contract';
+import type { ClusterRow } from '@skep/contract';
 import { formatBytes, parseBytes, parseDurationMs } from '@skep/kernel/units';
 import { DEFAULT_LOG_RETENTION } from '@skep/model/defaults';
 
 import { durationInput } from '../../edit/changes/value-text.ts';
 
-export type LogFields = Pick<ClusterView, 'logDriver' | 'logRetention'>;
+export type LogFields = Pick<ClusterRow, 'logDriver' | 'logRetention'>;
 
 export interface LogForm {
   readonly driver: string;
@@ -23,8 +23,8 @@ export function optionLines(options: Readonly<Record<string, string>> = {}): str
 export function formOfLogs({ logDriver, logRetention = DEFAULT_LOG_RETENTION }: LogFields): LogForm {
   const { periodMs, maxBytes } = logRetention;
   return {
-    driver: logDriver?.name ?? 'json-file',
-    options: optionLines(logDriver?.options).join('\n'),
+    driver: logDriver.name,
+    options: optionLines(logDriver.options).join('\n'),
     period: durationInput(periodMs),
     size: formatBytes(maxBytes),
   };

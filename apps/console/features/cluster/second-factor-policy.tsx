@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { ClusterView } from '@skep/contract';
+import type { ClusterRow } from '@skep/contract';
 
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
@@ -16,7 +16,7 @@ const PolicyDialog = lazyDialog(async () => (await import('./second-factor-dialo
 export function SecondFactorPolicy({
   cluster,
 }: {
-  readonly cluster: Pick<ClusterView, 'requireSecondFactor'>;
+  readonly cluster: Pick<ClusterRow, 'requireSecondFactor'>;
 }) {
   const t = useTranslations('secondFactor');
   const blocked = useBlocked('cluster.write');

@@ -1,12 +1,11 @@
 import type { useTranslations } from 'use-intl';
 
-import type { ClusterView } from '@skep/contract';
+import type { ClusterRow } from '@skep/contract';
 import { parsePrefix } from '@skep/kernel/ip';
 import { isRecord } from '@skep/kernel/json';
 import { formatBytes, parseBytes, parseDurationMs } from '@skep/kernel/units';
 import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model/defaults';
 import { PORT_TAKEOVER_DELAY_MAX_MS, parsePortRange } from '@skep/model/port-range';
-import { NO_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 
 import { durationInput } from '../../edit/changes/value-text.ts';
 import { DELAY_FIELDS, PERCENT_FIELDS } from './setting-names.ts';
@@ -56,15 +55,10 @@ function parseDelay(text: string): number | undefined {
 
 /** Returns the inputs of each settings dialog. */
 export function settingInputs(
-  cluster: ClusterView,
+  cluster: ClusterRow,
   t: ReturnType<typeof useTranslations<'cluster'>>,
 ): Record<SettingGroup, readonly SettingInput[]> {
-  const {
-    spec,
-    failover,
-    alertThresholds = DEFAULT_ALERT_THRESHOLDS,
-    systemReserved = NO_SYSTEM_RESERVED,
-  } = cluster;
+  const { spec, failover, alertThresholds = DEFAULT_ALERT_THRESHOLDS, systemReserved } = cluster;
   const general = (
     path: string,
     key: 'name' | 'history' | 'eventDays' | 'certificateDays' | 'heartbeatSeconds',
@@ -100,7 +94,7 @@ export function settingInputs(
       {
         ...general('historyRetentionMs', 'eventDays'),
         error: t('integerRange', { min: 0, max: 36_500 }),
-        ...amount(cluster.historyRetentionMs ?? 0, DAY_MS, integer(0, 36_500)),
+        ...amount(cluster.historyRetentionMs, DAY_MS, integer(0, 36_500)),
       },
       {
         ...general('ca.nodeCertExpiryNs', 'certificateDays'),
@@ -167,7 +161,7 @@ export function settingInputs(
       {
         path: 'portTakeoverDelayMs',
         ...texts('reservedPorts.delay'),
-        ...amount(cluster.portTakeoverDelayMs ?? 0, 1000, integer(0, PORT_TAKEOVER_DELAY_MAX_MS / 1000)),
+        ...amount(cluster.portTakeoverDelayMs, 1000, integer(0, PORT_TAKEOVER_DELAY_MAX_MS / 1000)),
       },
     ],
     reservation: [

@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { BodyOf, ClusterView } from '@skep/contract';
+import type { BodyOf, ClusterRow } from '@skep/contract';
 
 import { useSyncedCall } from '../../api/call.ts';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
@@ -28,7 +28,7 @@ export function SettingsDialog({ patch, invalidCount, ...dialog }: SettingsDialo
 
 interface GroupDialogProps extends Pick<ActionDialogProps, 'title' | 'onClose'> {
   readonly group: SettingGroup;
-  readonly cluster: ClusterView;
+  readonly cluster: ClusterRow;
 }
 
 export function GroupDialog({ group, cluster, ...dialog }: GroupDialogProps) {

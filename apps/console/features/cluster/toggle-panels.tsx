@@ -3,7 +3,7 @@
 import type { ComponentProps, ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { ClusterView } from '@skep/contract';
+import type { ClusterRow } from '@skep/contract';
 
 import { useSyncedCall } from '../../api/call.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -75,14 +75,14 @@ const TOGGLES = {
 
 interface TogglesProps {
   readonly settings: readonly (keyof typeof TOGGLES)[];
-  readonly cluster: ClusterView;
+  readonly cluster: ClusterRow;
 }
 
 export function Toggles({ settings, cluster }: TogglesProps) {
   const t = useTranslations('settings');
   return settings.map((setting) => {
     const [section, label, off] = TOGGLES[setting];
-    const isEnabled = cluster[setting] === true;
+    const isEnabled = cluster[setting];
     const state = isEnabled
       ? ({ ...OK, label: `${label}.enabled` } as const)
       : ({ ...off, label: `${label}.disabled` } as const);
@@ -95,8 +95,7 @@ export function Toggles({ settings, cluster }: TogglesProps) {
 /** The setting that lets a task start without its data while the node of its volume is unavailable. */
 export function VolumeFailover({ cluster }: Pick<TogglesProps, 'cluster'>) {
   const t = useTranslations('storage.failover');
-  // Clusters created by 0.1.0 and 0.2.0 have no value, which means enabled.
-  const isEnabled = cluster.volumeFailover ?? true;
+  const isEnabled = cluster.volumeFailover;
   const state: TogglePanelProps['state'] = isEnabled
     ? { family: 'warn', glyph: 'attention', label: 'failover.enabled' }
     : { family: 'off', glyph: 'stopped', label: 'failover.disabled' };

@@ -23,7 +23,6 @@ const PROXY: Styles = {
   running: OK,
   failed: FAILED,
   unreachable: { family: 'bad', glyph: 'unknown' },
-  outdated: WARNING,
   excluded: OFF,
   idle: OFF,
 };

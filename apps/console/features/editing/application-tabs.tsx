@@ -33,9 +33,8 @@ type View =
 /** The views of each tab. The first is its default. */
 type TabTable = readonly (readonly [View, ...View[]])[];
 
-/** Releases up to 0.2.0 link to `versions`. A job has a schedule where other services have scaling. */
+/** A job has a schedule where other services have scaling. */
 const ALIASES: Readonly<Record<string, View>> = {
-  versions: 'revisions',
   scaling: 'schedule',
   schedule: 'scaling',
 };

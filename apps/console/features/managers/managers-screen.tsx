@@ -39,7 +39,7 @@ async function fetchRaftStatus(signal: AbortSignal): Promise<Managers> {
   if (local.isLeader || !local.hasQuorum) {
     return { ...local, logs: logsOf([local]) };
   }
-  // Fall back to the local view if the leader is too old or was just lost.
+  // Fall back to the local view if the leader was just lost.
   const leader = await call('getRaftProgress', { signal }).catch(() => local);
   const { members, commitIndex } = leader;
   return { ...local, members, commitIndex, logs: logsOf([local, leader]) };

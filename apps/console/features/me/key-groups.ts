@@ -28,7 +28,6 @@ export const KEY_GROUPS: readonly KeyGroup[] = [
       ['g o', 'overview'],
       ['g m', 'map'],
       ['g s', 'services'],
-      ['g t', 'stacks'],
       ['g n', 'nodes'],
       ['g l', 'allLogs'],
       ['g e', 'events'],

@@ -1,6 +1,5 @@
 'use client';
 
-import { useSearchParams } from 'next/navigation';
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -22,7 +21,6 @@ import { useStacks } from '../stacks/use-stacks.ts';
 import { ApplicationList } from './application-list.tsx';
 import { applicationsOf, findingsOf } from './applications.ts';
 import { FirstDeployment } from './first-deployment.tsx';
-import { useRedirect } from './redirects.ts';
 import { UpgradeBanner } from './upgrade-banner.tsx';
 
 const RecoveryNotice = lazyNamed(async () => (await import('../volumes/recovery-notice.tsx')).RecoveryNotice);
@@ -53,8 +51,6 @@ export function OverviewScreen() {
   const problems = health.findings.filter(
     (each) => each.severity !== 'info' && needsExplanation(each) && !inRows.has(each.id),
   );
-  // Up to 0.2.0, this page had the charts of the Metrics page, and their time range was in its address.
-  useRedirect(useSearchParams().has('range') ? routes.usage() : undefined);
   return (
     <Page
       title={shell('sections.applications')}

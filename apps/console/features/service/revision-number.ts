@@ -3,7 +3,7 @@ import type { ServiceSummary } from '@skep/reasons';
 
 import type { ServiceRow } from '../../live/rows.ts';
 
-/** Returns a revision's display number. Older managers do not send `number`. */
+/** Returns a revision's display number. Without `number`, that is its ID. */
 export function revisionNumber({ number, revision }: ServiceRevisionView): number {
   return number ?? revision;
 }

@@ -24,7 +24,6 @@ export function Placement({ task, command }: PlacementProps) {
   const { labels } = useReasonTexts();
   const locale = useLocale();
   const key = task.status.state === 'pending' ? `${locale}/${task.id}/${String(task.version)}` : undefined;
-  // Older managers cannot explain placement. Then only the headline is shown.
   const { data } = useQuery(key, (signal) => call('explainTask', { params: { task: task.id }, signal }));
   const { nodes = [], change } = (key === undefined ? undefined : data?.placement) ?? {};
   const groups = groupByLacks(nodes.map(({ name, reasons }) => ({ name, lacks: reasons })));

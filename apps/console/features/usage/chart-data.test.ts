@@ -22,7 +22,6 @@ const history: UsageHistoryView = {
       deployment: { id: 'd1', name: 'web' },
     },
     { atMs: 2, action: 'task.oom', severity: 'error', message: 'killed', target: { kind: 'task', id: 't1' } },
-    // Older managers send no target.
     { atMs: 3, action: 'node.down', severity: 'error', message: 'gone' },
   ],
 };
@@ -50,7 +49,7 @@ test('shows CPU throttling only if it occurred', () => {
 test.each([
   ['at the creation of a young service', { createdAtMs: 70_000, knownSinceMs: 180_000 }, 1],
   ['with the range if an old service lacks data', { createdAtMs: -1e9, knownSinceMs: 180_000 }, 0],
-  ['with the range if the manager is too old to send the creation time', { knownSinceMs: 180_000 }, 0],
+  ['with the range without a creation time', { knownSinceMs: 180_000 }, 0],
   ['at the first value if the clocks differ', { createdAtMs: 200_000, knownSinceMs: 60_000 }, 1],
   ['two steps before the end at the latest', { createdAtMs: 190_000, knownSinceMs: 180_000 }, 2],
 ])('starts %s', (_name, times, skipped) => {

@@ -22,12 +22,6 @@ test.describe('with problems', () => {
   });
 });
 
-test('the address of the stack list opens the applications with its filter', async ({ page }) => {
-  await openLive(page, '/stacks?q=service:shop_api');
-  await expect(page).toHaveURL('/?q=service%3Ashop_api');
-  await expect(page.locator('tr[data-row]')).toHaveText([/^shop4 services/]);
-});
-
 test('the sidebar has eight entries, and the other pages are tabs', async ({ page }) => {
   await openLive(page, '/');
   const sidebar = page.getByRole('navigation', { name: 'Main navigation' });
@@ -76,12 +70,6 @@ test.describe('without services', () => {
     await cells.getByRole('link', { name: 'Live' }).click();
     await expect(page).toHaveURL(/\/stack\?name=shop&tab=deployments&deployment=/);
     expect(faults).toEqual([]);
-  });
-
-  test('an address of 0.2.0 with a time range opens the Metrics page', async ({ page }) => {
-    await page.goto('/?range=7d');
-    await expect(page).toHaveURL('/usage?range=7d');
-    await expect(page.getByRole('button', { name: '7 days' })).toHaveAttribute('aria-pressed', 'true');
   });
 
   test('Deploy is disabled for a viewer, with the reason', async ({ page }) => {

@@ -1,6 +1,6 @@
 import type { Page } from '@playwright/test';
 
-import { SESSION_LEVEL_LABEL, levelOf } from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { PASSWORD } from '../fake-manager/password.ts';
 import type { FakeManager } from '../fake-manager/server.ts';
@@ -11,7 +11,7 @@ export async function createProject({ admin, world }: FakeManager, name: string)
   world.changeInBatches((tx) => {
     for (const { id, description } of tx.list('node')) {
       if (description !== undefined) {
-        const labels = { ...description.engine.labels, [SESSION_LEVEL_LABEL]: String(levelOf('isolation')) };
+        const labels = { ...description.engine.labels, [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) };
         tx.patch('node', id, { description: { ...description, engine: { ...description.engine, labels } } });
       }
     }

@@ -8,7 +8,7 @@ const QUERIES: Partial<Record<PageName, readonly string[]>> = {
     '?name={service}&tab=tasks',
     '?name={service}&tab=logs',
     '?name={service}&tab=metrics',
-    '?name={service}&tab=versions',
+    '?name={service}&tab=revisions',
     '?name={service}&tab=variables',
     '?name={service}&tab=domains',
     '?name={service}&tab=scaling',

@@ -280,7 +280,7 @@ test('rolls a service back to any revision after showing the plan', async ({ pag
       body: { task: { container: { image } } },
     });
   }
-  await openLive(page, '/service?name=shop_worker&tab=versions');
+  await openLive(page, '/service?name=shop_worker&tab=revisions');
   await expect(page.getByRole('listitem').filter({ hasText: '#3' })).toContainText('worker:3.0');
   await page.getByRole('button', { name: 'Roll back to revision 1' }).click();
   const dialog = page.getByRole('dialog', { name: 'Roll back shop_worker to revision 1' });

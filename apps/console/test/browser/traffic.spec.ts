@@ -103,7 +103,7 @@ test('enables sleep, shows a sleeping service everywhere, and wakes it', async (
   await deployStaged(page);
 
   manager.proxies.idle('shop_web');
-  for (const path of ['/services', '/stacks', '/stack?name=shop', '/domains', '/service?name=shop_web']) {
+  for (const path of ['/services', '/', '/stack?name=shop', '/domains', '/service?name=shop_web']) {
     await openLive(page, path);
     await expect(page.locator('main')).toContainText('Sleeping');
     await expect(page.locator('main')).not.toContainText(/Stopped|No targets|0\/0|0 tasks/);

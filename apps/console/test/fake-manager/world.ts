@@ -6,7 +6,7 @@ import { sha256Hex } from '@skep/kernel';
 import {
   SESSION_LEVEL_LABEL,
   UPGRADE_LABEL,
-  levelOf,
+  SESSION_LEVEL,
   MANAGER_LEVEL,
   imageRepositoryOf,
   type Node,
@@ -182,7 +182,7 @@ function nodeFields(name: string, index: number) {
       resources: { nanoCpus: 8_000_000_000, memoryBytes: 16 * 1024 ** 3 },
       engine: {
         version: '0.1.0',
-        labels: { [UPGRADE_LABEL]: 'tar', [SESSION_LEVEL_LABEL]: String(levelOf('volumeInventory')) },
+        labels: { [UPGRADE_LABEL]: 'tar', [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) },
       },
     },
   };

@@ -91,7 +91,6 @@ test('turns builds on and off, in the plan too', () => {
   expect(toPatch(off, BUILDING)).toStrictEqual({ build: null });
   expect(toPlanBody(off, BUILDING).build).toBeNull();
   expect(toPlanBody(gitFormOf(BUILDING), BUILDING).build).toMatchObject({ node: 'worker-1' });
-  // An older manager rejects the field.
   expect(toPlanBody(off, undefined)).not.toHaveProperty('build');
 });
 

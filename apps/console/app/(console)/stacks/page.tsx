@@ -1,5 +1,0 @@
-import { StacksRedirect } from '../../../features/overview/redirects.ts';
-
-export default function StacksPage() {
-  return <StacksRedirect />;
-}
