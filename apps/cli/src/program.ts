@@ -1,7 +1,6 @@
 import { Command } from './commands/command.ts';
 import { allowBooleanValues } from './usage/boolean-flags.ts';
 import { GENERAL_HELP } from './usage/general-help.ts';
-import { acceptLegacyNames } from './usage/legacy-names.ts';
 import { convertUsageErrors } from './usage/usage.ts';
 import { VERSION } from './version.ts';
 
@@ -123,6 +122,5 @@ function configureParsing(program: Command): void {
     group.enablePositionalOptions();
   }
   allowBooleanValues(program);
-  acceptLegacyNames(program);
   convertUsageErrors(program);
 }

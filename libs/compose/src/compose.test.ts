@@ -272,7 +272,7 @@ describe('x-skep', () => {
     'text',
     '{on_failure: rollback}',
     '{a: "${B:?}"}',
-  ])('accepts %s as released versions do, with a warning', (value) => {
+  ])('accepts %s with a warning', (value) => {
     const { ok, diagnostics } = withSettings(value);
     expect(diagnostics).toMatchObject([
       { severity: 'warning', message: expect.stringContaining('failure_action') },

@@ -11,7 +11,7 @@ export {
 } from './files/joined-texts.ts';
 export { formatListing } from './files/listing.ts';
 export { findProject, type Project } from './files/project.ts';
-export { STACK_FOLDER, STACK_IMAGES } from './text/builtin-variables.ts';
+export { STACK_FILES, STACK_FOLDER, STACK_IMAGES } from './text/builtin-variables.ts';
 export { parseStack, type StackInput, type StackResult, type StackSpecs } from './parse-stack.ts';
 export { asRebuild, buildOptionsOf } from './builds/build-options.ts';
 export {

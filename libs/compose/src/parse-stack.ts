@@ -88,8 +88,6 @@ export interface StackSpecs {
   /** Names of the services that are not restarted after exit code 0 although their spec has no restart policy. */
   readonly oneShotCandidates: readonly string[];
   readonly failureAction?: 'rollback' | undefined;
-  /** A service, volume or secret has settings under `x-skep`. */
-  readonly hasNestedSettings?: true;
   readonly networks: readonly StackNetwork[];
   readonly secrets: readonly PayloadSpec[];
   readonly configs: readonly PayloadSpec[];
@@ -214,7 +212,6 @@ function readStack(input: StackInput): StackResult {
       files: files.used,
       builtNames: builtNamesOf(file, name),
       builds,
-      ...(root !== active && { hasNestedSettings: true }),
       stored: toStoredText(source, names, input.variables ?? {}),
     }));
   });
@@ -320,14 +317,7 @@ function toStackSpecs(
     services: readonly ServiceSpec[],
   ) => Pick<
     StackSpecs,
-    | 'hostAccessPositions'
-    | 'fieldPositions'
-    | 'variables'
-    | 'files'
-    | 'builtNames'
-    | 'builds'
-    | 'stored'
-    | 'hasNestedSettings'
+    'hostAccessPositions' | 'fieldPositions' | 'variables' | 'files' | 'builtNames' | 'builds' | 'stored'
   >,
 ): StackSpecs {
   const { file, report, stackName } = context;
@@ -379,7 +369,7 @@ function checkImage(key: string, service: ComposeService, context: StackContext)
     if (builtImages.has(name)) {
       return;
     }
-    // Released CLIs recognise this warning by the prefix "build: ".
+    // The CLI recognises this warning by the prefix "build: ".
     const message = `build: this deploy builds no images, so nodes pull ${name} from a registry or another node; to build it, run "swarm stack deploy", or "swarm stack git --build" for a stack from Git`;
     const summary =
       'build: this deploy builds no images; push these images, or build them with "swarm stack deploy" or "swarm stack git --build"';

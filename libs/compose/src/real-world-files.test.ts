@@ -85,7 +85,7 @@ describe('settings that behave differently in a cluster are reported at their li
     expect(messages).toEqual([expect.stringMatching(`error ${error}`)]);
   });
 
-  test('loads a log option that 0.2.0 ran, so that its stack can be rolled back', () => {
+  test('loads an unchecked log option, so that its stack can be rolled back', () => {
     expect(read(web('logging: {options: {compress: "yes"}}')).messages).toEqual([
       expect.stringMatching(/^warning .*log opt 'compress'/),
     ]);

@@ -6,7 +6,6 @@ import { spawn } from '@skep/io/process';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 
-import { isMissingEndpoint } from '../connection/errors.ts';
 import { note } from '../terminal/output.ts';
 import { isInteractive } from '../terminal/prompts.ts';
 
@@ -44,7 +43,7 @@ export async function logInWithBrowser(
   const start = async (): Promise<ResponseOf<'startCliLogin'>> => {
     const name = hostname().replace(/[^\w.-]/g, '-');
     const body = { hostname: name.slice(0, 64), origin: options.url, days: options.days };
-    const started = await client.call('startCliLogin', { body }).catch(explainOldManager);
+    const started = await client.call('startCliLogin', { body });
     note(`Open ${started.url} in a browser, and enter the code ${started.userCode}`);
     return started;
   };
@@ -72,16 +71,6 @@ export async function logInWithBrowser(
     }
   }
   throw new SwarmError('deadline_exceeded', 'the login was not approved in time; run "swarm login" again');
-}
-
-function explainOldManager(error: unknown): never {
-  if (isMissingEndpoint(error)) {
-    throw new SwarmError(
-      'unimplemented',
-      'this cluster is too old for a login through a browser; use --user',
-    );
-  }
-  throw error;
 }
 
 /** Opens the URL if this terminal has a desktop. A failure is harmless, because the URL is printed. */

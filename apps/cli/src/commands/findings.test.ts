@@ -291,7 +291,6 @@ describe('swarm why', () => {
   });
   test.each<[string, () => unknown]>([
     ['no quorum', () => (hasQuorum = false)],
-    ['before 0.4.0', () => (findings = undefined)],
     ['state: starting', () => (web = { state: 'starting' })],
     ['It broke', () => (findings = [finding(WEB, { severity: 'unknown' })])],
     ['It broke', () => (findings = [finding(named('cluster', 'cluster'), { code: 'check.failed' })])],
@@ -319,12 +318,6 @@ describe('swarm why', () => {
     expect(text).toMatch(
       /Reasons by node\n +h2, h3, h4, h5 and 1 more {2}Does not match node.labels.disk==ssd.\n +h1 +Is drained. Does/,
     );
-  });
-  test('prints only the headline when the manager is older', async () => {
-    canExplain = false;
-    const text = await swarm('why', 'db.1');
-    expect(text).toMatch(/^db\.1: No node satisfies/);
-    expect(text).not.toContain('Reasons by node');
   });
   test('names the object that was not found', async () => {
     await expect(swarm('why', 'typo')).rejects.toThrow(/no service, .* named "typo"/);
@@ -390,11 +383,6 @@ describe('swarm doctor', () => {
     expect(await swarm('doctor')).toMatch(
       /^BAD {2}this host: Not connected.*\n.*\n\?{3} {2}cluster: .*\n.*\n$/,
     );
-  });
-  test('shows what an older manager explains, and the rest as unknown', async () => {
-    [web, findings] = [{ why: down }, undefined];
-    expect(await swarm('doctor')).toMatch(/BAD {2}services: web: Down.*\?{3} {2}cluster: Managers before/s);
-    expect(await swarm('service', 'ls')).toMatch(/NOTE\n.*Down\./);
   });
 });
 

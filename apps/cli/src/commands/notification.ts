@@ -62,16 +62,9 @@ export function registerNotification(program: Command): void {
             formatDestination(item),
             item.minSeverity,
             ago(item.sentAtMs, nowMs),
-            statusOf(item, 'ok'),
+            statusOf(item),
           ],
           id: ({ name }) => name,
-          // Template fields of 0.2.0.
-          fields: (item) => ({
-            To: formatDestination(item),
-            From: item.minSeverity,
-            Sent: ago(item.sentAtMs, nowMs),
-            State: statusOf(item, 'well'),
-          }),
         },
         options,
       );
@@ -91,8 +84,8 @@ export function registerNotification(program: Command): void {
     .handleRemove(({ client }, channel) => client.call('removeNotificationChannel', { params: { channel } }));
 }
 
-function statusOf({ error, waiting }: NotificationChannelView, healthy: string): string {
-  return error ?? (waiting > 0 ? `${String(waiting)} waiting` : healthy);
+function statusOf({ error, waiting }: NotificationChannelView): string {
+  return error ?? (waiting > 0 ? `${String(waiting)} waiting` : 'ok');
 }
 
 function formatDestination({ destination }: NotificationChannelView): string {

@@ -39,7 +39,6 @@ export async function signInWithPassword(post: Post, input: PasswordSignIn): Pro
   const { username, password, terminal } = input;
   const withProof = async (path: string, body: object): Promise<SessionResponse> => {
     try {
-      // A manager before 0.4.0 rejects the field `code`, so it is sent only on request.
       return await send(post, path, { username, password, ...body });
     } catch (error: unknown) {
       const prompt = promptOf(error);

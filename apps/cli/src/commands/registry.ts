@@ -67,11 +67,6 @@ export function registerRegistry(program: Command): void {
             ago(item.createdAtMs, nowMs),
           ],
           id: ({ id }) => id,
-          // Template fields of 0.2.0.
-          fields: (item) => ({
-            For: item.serviceId === undefined ? 'all services' : scopeOf(item),
-            Set: ago(item.createdAtMs, nowMs),
-          }),
         },
         options,
       );

@@ -1,12 +1,11 @@
 import type { CallInput, DeploymentView } from '@skep/contract';
 
 import type { Connection } from './connection.ts';
-import { ignoreMissingEndpoint } from './errors.ts';
 
-/** Returns the deployments of a stack or service, newest first. A manager up to 0.3.0 has none. */
+/** Returns the deployments of a stack or service, newest first. */
 export async function readDeployments(
   { client }: Connection,
   query: NonNullable<CallInput<'listDeployments'>['query']>,
 ): Promise<readonly DeploymentView[]> {
-  return (await client.call('listDeployments', { query }).catch(ignoreMissingEndpoint))?.items ?? [];
+  return (await client.call('listDeployments', { query })).items;
 }

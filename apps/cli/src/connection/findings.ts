@@ -2,21 +2,18 @@ import type { CallInput, Client, FindingView, ResponseOf } from '@skep/contract'
 import { defined } from '@skep/kernel';
 
 import { languageHeader } from '../terminal/locale.ts';
-import { ignoreMissingEndpoint } from './errors.ts';
 
 export type Health = Pick<ResponseOf<'listFindings'>, 'items' | 'checks' | 'isFrozen'>;
 
 export type FindingFilter = NonNullable<CallInput<'listFindings'>['query']>;
 
-/** Returns the findings, most severe first, or undefined if the manager is older than 0.4.0. */
+/** Returns the findings, most severe first. */
 export function readFindings(
   client: Client,
   query: FindingFilter = {},
   signal?: AbortSignal,
-): Promise<Health | undefined> {
-  return client
-    .call('listFindings', { query, headers: languageHeader(), ...defined({ signal }) })
-    .catch(ignoreMissingEndpoint);
+): Promise<Health> {
+  return client.call('listFindings', { query, headers: languageHeader(), ...defined({ signal }) });
 }
 
 /** A severity from a later version counts as a failure. */

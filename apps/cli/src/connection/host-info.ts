@@ -4,10 +4,8 @@ import type { Connection } from './connection.ts';
 
 /** The host status from swarmd, with settings of the cluster. */
 export interface HostInfo extends HostStatus {
-  /** The host permissions of deployers, from a manager. Null if they were never restricted. */
+  /** The host permissions of deployers, from a manager. Null if a manager of the previous release does not restrict them. */
   readonly deployerPermissions?: readonly string[] | null;
-  /** The 0.2.0 name of `deployerPermissions`, for scripts that read `swarm info --format`. */
-  readonly deployerRights?: readonly string[] | null;
   /** Whether tasks start without their data when its node is unavailable. Only managers know it. */
   readonly volumeFailover?: boolean;
   /** The ports that an administrator has reserved. Only managers know them. */
@@ -44,7 +42,6 @@ export async function hostInfoWithCluster(connection: Connection): Promise<HostI
     return {
       ...info,
       deployerPermissions,
-      deployerRights: deployerPermissions,
       volumeFailover,
       ...(reservedPorts === undefined ? {} : { reservedPorts }),
       ...(recovery === undefined ? {} : { recovery }),

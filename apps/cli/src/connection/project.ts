@@ -3,7 +3,6 @@ import { ALL_PROJECTS, DEFAULT_PROJECT, ProjectName, projectOfName, qualifiedNam
 
 import { selectedContext, type Connection, type GlobalOptions } from './connection.ts';
 import { readContexts } from './contexts.ts';
-import { ignoreMissingEndpoint } from './errors.ts';
 
 /**
  * Returns the project of `--project`, of SKEP_PROJECT, or of the context. With an explicit host, no context applies.
@@ -28,24 +27,17 @@ function storedProject(options: GlobalOptions): string | undefined {
   return context === undefined ? readContexts().localProject : context.project;
 }
 
-/** @throws SwarmError `not_found`, or `unimplemented` for an older manager, which would ignore the selection. */
+/** @throws SwarmError `not_found`. */
 export async function assertProject(connection: Connection, project: string): Promise<void> {
-  if (project === DEFAULT_PROJECT) {
-    return;
-  }
-  const me = await connection.inProject(project).client.call('getMe', {});
-  if (me.project !== project) {
-    throw new SwarmError(
-      'unimplemented',
-      `project ${project} is selected, but projects require managers of version 0.4.0; upgrade them, or use --project default`,
-    );
+  if (project !== DEFAULT_PROJECT) {
+    await connection.inProject(project).client.call('getMe', {});
   }
 }
 
 /** Returns the project that the manager uses without a selection, if that is not the default project. */
 export async function implicitProject({ client, target }: Connection): Promise<string | undefined> {
   const isRoot = target.kind === 'socket' && target.token === undefined;
-  return isRoot ? undefined : (await client.call('getMe', {}).catch(ignoreMissingEndpoint))?.project;
+  return isRoot ? undefined : (await client.call('getMe', {})).project;
 }
 
 /** Returns the selected project, or else the one that the manager uses without a selection. */
@@ -56,9 +48,7 @@ export async function currentProject(connection: Connection, options: GlobalOpti
 /** Returns the project whose prefix each name has. That is the default project for a short name. */
 export async function ownersOf({ client }: Connection, names: readonly string[]): Promise<string[]> {
   const isQualified = names.some((name) => projectOfName(name, () => true) !== DEFAULT_PROJECT);
-  const projects = isQualified
-    ? await client.call('listProjects', {}).catch(ignoreMissingEndpoint)
-    : undefined;
+  const projects = isQualified ? await client.call('listProjects', {}) : undefined;
   const known = new Set(projects?.items.map(({ name }) => name));
   return names.map((name) => projectOfName(name, (project) => known.has(project)));
 }

@@ -7,9 +7,6 @@ import { ERROR_CODES, SwarmError, isRecord, tryParseJson } from '@skep/kernel';
 export async function socketRejection(response: IncomingMessage): Promise<SwarmError> {
   const body = tryParseJson(await text(response).catch(() => ''));
   const { code, detail } = isRecord(body) ? body : {};
-  if (response.statusCode === 404) {
-    return new SwarmError('unimplemented', 'Skep on this manager is too old for this command; upgrade it');
-  }
   return new SwarmError(
     ERROR_CODES.find((known) => known === code) ?? 'unavailable',
     typeof detail === 'string' ? detail : `the manager responded with HTTP ${String(response.statusCode)}`,

@@ -56,7 +56,7 @@ async function warnOnPortConflicts(
   try {
     const all = publishing.length === 0 ? undefined : await readFindings(client, { kind: ['node'] });
     for (const { id, spec } of all?.items.some(isPortConflict) === true ? publishing : []) {
-      const { items = [] } = (await readFindings(client, { subject: [id] })) ?? {};
+      const { items } = await readFindings(client, { subject: [id] });
       const conflicts = items.filter(isPortConflict);
       noteWarnings(conflicts.map(({ headline, next }) => `service ${spec.name}: ${headline} ${next}`));
     }

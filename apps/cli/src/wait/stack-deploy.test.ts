@@ -19,8 +19,8 @@ const current = (updateState: 'updating' | 'paused', updatedAtMs: number): Deplo
 
 describe.each([
   ['a current manager', current('updating', 99), current('paused', 0)],
-  ['a released manager', { item: { updatedAtMs: 5 } }, { item: { updatedAtMs: 5 } }],
-  ['a released manager and Git', { item: { deployedAtMs: 5 } }, { item: { deployedAtMs: 5 } }],
+  ['a response without services', { item: { updatedAtMs: 5 } }, { item: { updatedAtMs: 5 } }],
+  ['a sync without services', { item: { deployedAtMs: 5 } }, { item: { deployedAtMs: 5 } }],
 ])('with %s', (_title, changed, unchanged) => {
   test.each(['rollback_started', 'rollback_completed', 'rollback_paused'])(
     'the target of a service that is already in %s is the failed version',

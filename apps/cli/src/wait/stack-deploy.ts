@@ -60,7 +60,7 @@ export function asDeployed(service: ServiceView, { services, item }: DeployRespo
     const { specVersion, updateState } = deployed;
     return { ...(updateState === updateStatus?.state ? service : rest), specVersion };
   }
-  // Managers up to 0.2.0 do not return the services. Both times are from the leader's clock.
+  // A sync without a new commit returns no services. Both times are from the leader's clock.
   const deployedAtMs = 'deployedAtMs' in item ? item.deployedAtMs : item.updatedAtMs;
   if (updateStatus === undefined || updateStatus.startedAtMs < deployedAtMs) {
     return service;

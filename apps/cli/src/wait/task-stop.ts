@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { LINEARIZABLE } from '@skep/contract';
-import { SwarmError, isSwarmError } from '@skep/kernel';
+import { SwarmError } from '@skep/kernel';
 import { isTerminalState, originServiceIdOf, type Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
@@ -116,13 +116,7 @@ export async function listWithOneOffTasks(
   const headers = LINEARIZABLE;
   const pages = await Promise.all([
     client.call('listTasks', { query, headers }),
-    client.call('listTasks', { query: { ...query, oneOff: true }, headers }).catch((error: unknown) => {
-      // Managers up to 0.2.0 reject the parameter, and have no one-off tasks.
-      if (isSwarmError(error, 'invalid_argument')) {
-        return { items: [] };
-      }
-      throw error;
-    }),
+    client.call('listTasks', { query: { ...query, oneOff: true }, headers }),
   ]);
   return pages.flatMap(({ items }) => items);
 }

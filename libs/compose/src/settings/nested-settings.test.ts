@@ -50,12 +50,10 @@ test.each([
   expect(labelsOf(web(settings))).toEqual(labels);
 });
 
-test('records the variables, and whether older managers would miss a setting', () => {
+test('records the variables', () => {
   expect(stackOf(web('{domain: $HOST}'))).toMatchObject({
     variables: expect.arrayContaining(['HOST']),
-    hasNestedSettings: true,
   });
-  expect(stackOf(web('{}')).hasNestedSettings).toBeUndefined();
 });
 
 test('keeps other labels, and accepts a label with the same value', () => {

@@ -57,7 +57,7 @@ function readObject({ tree, path }: Cursor, node: SettingNode, report: Report): 
     warn(['x-skep'], 'x-skep has no effect on an external object; set the labels when you create it');
     return [];
   }
-  // Released versions ignored `x-skep`, so a block without any setting only gets warnings. In any other block, to
+  // A block without any setting only gets warnings. In any other block, to
   // ignore a key such as a misplaced `allow` would leave the domain open.
   const hasSettings = entriesOf(block).some(
     ([key]) => childNodeOf(node, key.split('.')[0] ?? '') !== undefined,

@@ -254,7 +254,7 @@ const SERVICE = {
   init: flag,
   healthcheck,
   ports: list(byKind<string | LongPort>({ scalar: text, map: port })),
-  // Released versions accept any value, so problems are not reported.
+  // `expose` accepts any value, so problems are not reported.
   expose: ((cursor) => texts(cursor, () => undefined)) satisfies typeof texts,
   volumes: list(byKind<string | LongVolume>({ scalar: text, map: volume })),
   volumes_from: texts,

@@ -117,7 +117,7 @@ export class BundledFiles {
   }
 }
 
-/** Leaves space for the numeric suffix of earlier versions. */
+/** Leaves space for the numeric suffix that a replaced object gets. */
 const NAME_LENGTH_MAX = 59;
 
 type Owner = Omit<FileTarget, 'name'>;

@@ -3,7 +3,7 @@ import { isWithinDirectory, normalizeHostPath, type DataSource } from '@skep/mod
 import { normalizePath } from '../files/stack-files.ts';
 import { HOME, STACK_FOLDER } from '../text/builtin-variables.ts';
 
-/** A host path whose relative path was not recorded, by 0.3.0 or by `docker stack deploy`. */
+/** A host path whose relative path was not recorded, such as one from `docker stack deploy`. */
 export interface UnrecordedDirectory {
   /** The key of the service in the Compose file. */
   readonly service: string;

@@ -7,7 +7,7 @@ import { normalizePath } from '../files/stack-files.ts';
 import { scopedName } from './names.ts';
 import type { PayloadSpec } from './payload-spec.ts';
 
-/** Leaves space for a hash, and for the numeric suffix of earlier versions. */
+/** Leaves space for a hash, and for the numeric suffix that a replaced object gets. */
 const NAME_PREFIX_MAX = 50;
 const VARIABLES_MAX = 200;
 

@@ -146,7 +146,7 @@ function toTaskSpec(key: string, service: ComposeService, context: StackContext)
   });
 }
 
-/** Releases up to 0.2.0 ran any value. A stored file must still load, so the manager rejects these only in a new spec. */
+/** A stored file can have any value for these and must still load, so the manager rejects these only in a new spec. */
 const UNCHECKED_LOG_OPTION = /^(?:compress|tag|mode|max-buffer-size|(?:labels|env)(?:-regex)?)$/;
 
 function toLogDriver(key: string, { logging }: ComposeService, context: StackContext): TaskSpec['logDriver'] {
@@ -154,7 +154,7 @@ function toLogDriver(key: string, { logging }: ComposeService, context: StackCon
     return undefined;
   }
   const { driver = 'json-file', options } = logging;
-  // Not an error, because released versions deploy such files.
+  // Not an error, because stored files and those written for Docker have such drivers.
   if (!LOG_DRIVER_NAMES.includes(driver)) {
     const message = `log driver "${driver}" is not supported, so the cluster's default applies; use one of ${LOG_DRIVER_NAMES.join(', ')}`;
     context.report({ severity: 'warning', path: ['services', key, 'logging', 'driver'], message });

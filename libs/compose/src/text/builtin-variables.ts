@@ -7,6 +7,9 @@ export const STACK_FOLDER = 'STACK_FOLDER';
  */
 export const STACK_IMAGES = 'STACK_IMAGES';
 
+/** The names of the Compose files that the CLI deployed, relative to the first one's directory and separated by commas. */
+export const STACK_FILES = 'SKEP_COMPOSE_FILES';
+
 /** The active profiles, as in Docker Compose: `debug,test`, or `*` for all. */
 export const PROFILES = 'COMPOSE_PROFILES';
 
@@ -17,4 +20,4 @@ export const HOME = 'HOME';
 export const PROJECT_NAME = 'COMPOSE_PROJECT_NAME';
 
 /** Variables that affect a Compose file even if it does not refer to them. */
-export const IMPLICIT_VARIABLES: readonly string[] = [STACK_FOLDER, STACK_IMAGES, PROFILES];
+export const IMPLICIT_VARIABLES: readonly string[] = [STACK_FOLDER, STACK_IMAGES, STACK_FILES, PROFILES];

@@ -10,7 +10,6 @@ import { SwarmError, defined, formatBytes } from '@skep/kernel';
 import type { BuildOptions } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
-import { ignoreMissingEndpoint, isMissingEndpoint } from '../../connection/errors.ts';
 import { isRemoteSource } from '../../flags/build.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
 import { assertComplete, readBuildEvents, type BuildListeners } from './build-events.ts';
@@ -123,20 +122,7 @@ async function send(
 ): Promise<BuildView> {
   const body = Readable.from(withProgress(chunks, new ProgressLine(!isQuiet)), { objectMode: false });
   try {
-    const events = await connection
-      .stream(operation, { query: defined(placement), body })
-      .catch(async (error: unknown) => {
-        // A node that does not exist gives the same code as an endpoint that does not.
-        if (
-          isMissingEndpoint(error) &&
-          !(await connection.client.call('listBuilds').catch(ignoreMissingEndpoint))
-        ) {
-          const message =
-            'the manager is too old for builds and image uploads; upgrade it, or run the command on a node';
-          throw new SwarmError('unimplemented', message);
-        }
-        throw error;
-      });
+    const events = await connection.stream(operation, { query: defined(placement), body });
     const build = await readBuildEvents(events, listeners);
     assertComplete(build);
     return build;

@@ -21,7 +21,11 @@ async function addressNotes({ client }: Connection): Promise<string[]> {
     client.call('listNetworks', {}),
   ]);
   const plain = plainNetworkNames(networks).length;
-  const settings = { cluster, hasPlainNetwork: plain > 0, hasEncryptedNetwork: plain < networks.length };
+  const settings = {
+    cluster: { ...cluster, strictNodeAddresses: cluster.strictNodeAddresses === true },
+    hasPlainNetwork: plain > 0,
+    hasEncryptedNetwork: plain < networks.length,
+  };
   const notes: string[] = [];
   if (isBehindNat(node)) {
     notes.push(

@@ -56,8 +56,6 @@ export function registerScheduledBackups(backup: Command): void {
             backupState(item),
           ],
           id: ({ name }) => name,
-          // Template fields of 0.2.0.
-          fields: (item) => ({ Made: ago(item.endedAtMs, nowMs), Place: item.destination }),
         },
         options,
       );
@@ -85,10 +83,7 @@ function registerRun(backup: Command): void {
     .option('-q, --quiet', 'suppress progress output')
     .handle<{ quiet?: boolean; volume?: string[] }>(async ({ connection: { client }, options }) => {
       const { volume: volumes = [] } = options;
-      const fallback = (): Promise<{ item: Backup }> => client.call('makeBackup', {});
-      await (volumes.length === 0
-        ? createBackup(client, {}, { ...options, fallback })
-        : createBackup(client, { volumes }, options));
+      await createBackup(client, volumes.length === 0 ? {} : { volumes }, options);
     });
 }
 
@@ -133,10 +128,7 @@ function registerCheck(backup: Command): void {
           name: args[0],
           passphrase: readPassphraseFile(options),
         });
-        const fallback = (): Promise<{ item: Backup }> => client.call('checkBackup', { body });
-        const item = requireBackup(
-          await runBackupJob(client, { type: 'check', ...body }, { ...options, fallback }),
-        );
+        const item = requireBackup(await runBackupJob(client, { type: 'check', ...body }, options));
         if (options.json === true) {
           printJson(item);
           return;

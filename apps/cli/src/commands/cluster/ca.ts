@@ -216,7 +216,7 @@ function remedyFor({ state, name, error = '' }: NodeProgress): string {
   if (state === 'offline') {
     return `start the node, or run "swarm node rm ${name}"`;
   }
-  return state === 'outdated' ? 'upgrade Skep on the node' : error;
+  return error;
 }
 
 /** Describes a rotation in one line, with the first node that blocks it. */

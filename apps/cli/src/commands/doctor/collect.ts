@@ -1,12 +1,12 @@
 import type { CheckView, Client, FindingView } from '@skep/contract';
-import { CLUSTER, checkHost, keyOf, nodeSubject, serviceSubject, type Finding } from '@skep/health/host';
-import { defined, errorMessage } from '@skep/kernel';
+import { CLUSTER, checkHost, keyOf, type Finding } from '@skep/health/host';
+import { errorMessage } from '@skep/kernel';
 import { evidenceOf, explainReason, type Reason } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
 import { readFindings } from '../../connection/findings.ts';
 import { hostInfo } from '../../connection/host-info.ts';
-import { languageHeader, terminalReader } from '../../terminal/locale.ts';
+import { terminalReader } from '../../terminal/locale.ts';
 
 /** A check with its findings. */
 export interface Section extends CheckView {
@@ -39,44 +39,11 @@ export async function collectSections(connection: Connection): Promise<Section[]
 async function cluster(client: Client): Promise<Section[]> {
   try {
     const health = await readFindings(client);
-    const byCheck = Map.groupBy(health?.items ?? [], ({ check }) => check);
-    return health === undefined
-      ? await olderCluster(client)
-      : health.checks.map((check) => ({ ...check, findings: byCheck.get(check.name) ?? [] }));
+    const byCheck = Map.groupBy(health.items, ({ check }) => check);
+    return health.checks.map((check) => ({ ...check, findings: byCheck.get(check.name) ?? [] }));
   } catch (error) {
     return [singleFinding('cluster', 'error', 'unchecked.request', { error: errorMessage(error) })];
   }
-}
-
-/** States that an operator chose, or that end without one. */
-const EXPECTED = /^node\.(drained|paused)$|^service\.(waiting|preStart|starting)$|^task\.checking$/;
-
-/** Managers before 0.4.0 explain only Raft, nodes and services. */
-async function olderCluster(client: Client): Promise<Section[]> {
-  const headers = languageHeader();
-  const [raft, nodes, services] = await Promise.all([
-    client.call('getRaft', {}),
-    client.call('listNodes', { headers }),
-    client.call('listServices', { headers }),
-  ]);
-  const advice = [...(raft.hasQuorum ? [] : [raft.summary]), ...raft.advice].join('; ');
-  const findings = [
-    ...nodes.items.map((node) => ({ subject: nodeSubject(node), why: node.why })),
-    ...services.items.map((service) => ({ subject: serviceSubject(service), why: service.why })),
-  ].flatMap(({ subject, why }) => {
-    const reason = { code: why?.code ?? '', params: {} };
-    const severity = EXPECTED.test(reason.code) ? 'info' : 'error';
-    return why === undefined
-      ? []
-      : { ...toView(`${subject.kind}s`, { subject, severity, reason }), ...defined(why) };
-  });
-  return [
-    advice === ''
-      ? sectionOf('managers', [], raft.summary)
-      : singleFinding('managers', 'error', 'manager.advice', { advice }),
-    ...[...Map.groupBy(findings, ({ check }) => check)].map(([name, group]) => sectionOf(name, group)),
-    singleFinding('cluster', 'unknown', 'unchecked.version'),
-  ];
 }
 
 function sectionOf(name: string, findings: readonly FindingView[], summary = ''): Section {

@@ -12,7 +12,7 @@ const LOG_LINES = 3;
 /** The number of findings per check whose logs are read. */
 const LOGS_MAX = 10;
 
-/** Released section names that differ from the name of the check. */
+/** Section names that differ from the name of the check. */
 const TITLES: Readonly<Record<string, string>> = {
   'cluster.caRotation': 'CA rotation',
   'cluster.caRotating': 'CA rotation',

@@ -40,9 +40,7 @@ const PRINTERS: Readonly<Record<ResourceKind, Printer>> = {
   container: async (client, query, options) => {
     const { items, missing } = await client.call('listContainers', { query });
     const header = ['ID', 'NAME', 'NODE', 'IMAGE', 'STATE', 'OWNER', 'CREATED'];
-    // `Of` is the template field of 0.2.0.
-    const fields = (item: ContainerView): Record<string, string> => ({ Of: ownerOf(item) });
-    printList({ items, header, row: containerRow, id: ({ id }) => shortId(id), fields }, options);
+    printList({ items, header, row: containerRow, id: ({ id }) => shortId(id) }, options);
     return missing;
   },
   image: async (client, query, options, names) => {

@@ -178,11 +178,9 @@ function registerLs(machine: Command): void {
             record === undefined ? '' : formatBytes(record.memoryBytes),
             record === undefined ? '' : `${usedDisk(name)} of ${formatBytes(record.diskBytes)}`,
             record?.version ?? '',
-            portsOf(status, 'not forwarded'),
+            portsOf(status),
           ],
           id: ({ name }) => name,
-          // Templates keep the text of 0.2.0.
-          fields: ({ status }) => ({ Ports: portsOf(status, 'not here') }),
         },
         options,
       );
@@ -195,9 +193,9 @@ function registerLs(machine: Command): void {
     });
 }
 
-function portsOf(status: MachineStatus | undefined, problemNote: string): string {
+function portsOf(status: MachineStatus | undefined): string {
   return (status?.published ?? [])
-    .map((port) => `${keyOf(port)}${port.problem === undefined ? '' : ` (${problemNote})`}`)
+    .map((port) => `${keyOf(port)}${port.problem === undefined ? '' : ' (not forwarded)'}`)
     .join(', ');
 }
 

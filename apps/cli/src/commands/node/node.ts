@@ -11,7 +11,6 @@ import { parseLabels } from '../labels.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
 import { followTransfers } from '../volume/follow.ts';
 import { confirmNodeData } from '../volume/node-data.ts';
-import { requirePlacements } from '../volume/placements.ts';
 import { followSwitchovers } from '../volume/switchovers.ts';
 import { registerNodeAccept } from './accept.ts';
 import { registerNodeAdd } from './add.ts';
@@ -210,7 +209,6 @@ async function drainWithVolumes(
       `--to ${to}: the target node cannot be one of the drained nodes`,
     );
   }
-  await requirePlacements(client);
   for (const node of names) {
     const { items, warnings } = await client.call('moveNodeVolumes', {
       params: { node },

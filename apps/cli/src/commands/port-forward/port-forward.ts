@@ -35,7 +35,7 @@ export function registerPortForward(program: Command): void {
       async ({ connection, options: { address }, args: [name = '', ...ports] }) => {
         const mappings = ports.map(parsePortMapping);
         const forwarder = new Forwarder(connection, name, await findRunningTask(connection, name));
-        // Reports a missing permission or an old manager before the first connection.
+        // Reports a missing permission before the first connection.
         (await openTunnel(connection, forwarder.task.id)).terminate();
         const failed = Promise.withResolvers<never>();
         const servers: Server[] = [];

@@ -4,7 +4,6 @@ import { BindingKind } from '@skep/model';
 
 import { print, printList, type ListOptions } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
-import { explainOldManager } from './legacy-managers.ts';
 
 type Subjects = Readonly<Partial<Record<BindingKind, readonly string[]>>>;
 
@@ -37,9 +36,10 @@ export function registerBindings(parent: Command): void {
     .handle<Subjects & { role: string }>(
       async ({ connection: { client }, options, args: [project = ''] }) => {
         for (const subject of subjectsOf(options)) {
-          const { item } = await client
-            .call('putRoleBinding', { params: { project, ...subject }, body: { role: options.role } })
-            .catch(explainOldManager);
+          const { item } = await client.call('putRoleBinding', {
+            params: { project, ...subject },
+            body: { role: options.role },
+          });
           print(`${item.kind} ${item.name} has the role ${item.role} in project ${project}`);
         }
       },
@@ -49,7 +49,7 @@ export function registerBindings(parent: Command): void {
     .examples('swarm project unbind --user ada staging')
     .handle<Subjects>(async ({ connection: { client }, options, args: [project = ''] }) => {
       for (const subject of subjectsOf(options)) {
-        await client.call('removeRoleBinding', { params: { project, ...subject } }).catch(explainOldManager);
+        await client.call('removeRoleBinding', { params: { project, ...subject } });
         print(subject.subject);
       }
     });
@@ -59,9 +59,7 @@ export function registerBindings(parent: Command): void {
     .examples('swarm project bindings staging')
     .listOptions('names')
     .handle<ListOptions>(async ({ connection: { client }, options, args: [project = ''] }) => {
-      const { items } = await client
-        .call('listRoleBindings', { params: { project } })
-        .catch(explainOldManager);
+      const { items } = await client.call('listRoleBindings', { params: { project } });
       printList<RoleBindingView>(
         {
           items,

@@ -77,20 +77,6 @@ test.each([
   expect(projects[route]).toBe(project);
 });
 
-test.each([
-  '--project staging service rm web',
-  '--project staging token create ci',
-  'project create staging',
-])('an older manager does not run %s in the default project', async (line) => {
-  const { swarm, writes } = await fakeManager({
-    'GET /me': me,
-    'POST /projects': new SwarmError('not_found', 'unknown API route (no such address)'),
-  });
-  const { exitCode, stderr } = await swarm(line);
-  expect([exitCode, writes.filter((write) => !write.startsWith('POST /projects'))]).toEqual([10, []]);
-  expect(stderr).toContain('projects require managers of version 0.4.0');
-});
-
 test('only the command line limits a token', async () => {
   vi.stubEnv('SKEP_PROJECT', 'staging');
   const { swarm, writes } = await fakeManager(ROUTES);

@@ -9,7 +9,6 @@ import { note, print, printList, type ListOptions } from '../../terminal/output.
 import { rootOf } from '../../usage/tree.ts';
 import type { Command } from '../command.ts';
 import { registerBindings } from './bindings.ts';
-import { explainOldManager } from './legacy-managers.ts';
 import { registerQuota } from './quota.ts';
 import { registerRole } from './role.ts';
 import { registerShares } from './shares.ts';
@@ -33,7 +32,7 @@ function registerLists(project: Command): void {
     .examples('swarm project ls')
     .listOptions('names')
     .handle<ListOptions>(async ({ connection, options }) => {
-      const { items } = await connection.client.call('listProjects', {}).catch(explainOldManager);
+      const { items } = await connection.client.call('listProjects', {});
       const current = await currentProject(connection, rootOf(project).opts<GlobalOptions>());
       printList<ProjectView>(
         {
@@ -56,9 +55,7 @@ function registerLists(project: Command): void {
     .command('inspect <project...>')
     .description('show detailed information on projects')
     .examples('swarm project inspect staging')
-    .handleInspect(({ client }, name) =>
-      client.call('getProject', { params: { project: name } }).catch(explainOldManager),
-    );
+    .handleInspect(({ client }, name) => client.call('getProject', { params: { project: name } }));
 }
 
 function registerChanges(project: Command): void {
@@ -69,7 +66,7 @@ function registerChanges(project: Command): void {
     .option('--description <text>', 'description of the project')
     .handle<{ description?: string }>(async ({ connection: { client }, options, args: [name = ''] }) => {
       const body = defined<BodyOf<'createProject'>>({ name, description: options.description });
-      print((await client.call('createProject', { body }).catch(explainOldManager)).item.name);
+      print((await client.call('createProject', { body })).item.name);
     });
   project
     .command('update <project>')
@@ -78,16 +75,14 @@ function registerChanges(project: Command): void {
     .requiredOption('--description <text>', 'description of the project')
     .handle<{ description: string }>(async ({ connection: { client }, options, args: [name = ''] }) => {
       const body = { description: options.description };
-      await client.call('patchProject', { params: { project: name }, body }).catch(explainOldManager);
+      await client.call('patchProject', { params: { project: name }, body });
       print(name);
     });
   project
     .command('rm <project...>')
     .description('remove empty projects, and revoke the tokens that are limited to them')
     .examples('swarm project rm staging')
-    .handleRemove(({ client }, name) =>
-      client.call('removeProject', { params: { project: name } }).catch(explainOldManager),
-    );
+    .handleRemove(({ client }, name) => client.call('removeProject', { params: { project: name } }));
 }
 
 function registerUse(project: Command): void {

@@ -5,7 +5,6 @@ import { currentProject } from '../../connection/project.ts';
 import { noteWarnings, print, printObject, renderTable } from '../../terminal/output.ts';
 import { rootOf } from '../../usage/tree.ts';
 import { collect, type Command } from '../command.ts';
-import { explainOldManager } from './legacy-managers.ts';
 import {
   QUOTA_FLAGS,
   amountOf,
@@ -31,7 +30,7 @@ export function registerQuota(project: Command): void {
       const params = {
         project: args[0] ?? (await currentProject(connection, rootOf(project).opts<GlobalOptions>())),
       };
-      const view = await connection.client.call('getProjectQuota', { params }).catch(explainOldManager);
+      const view = await connection.client.call('getProjectQuota', { params });
       if (options.format === 'text') {
         printQuota(view);
       } else {
@@ -58,9 +57,7 @@ export function registerQuota(project: Command): void {
     .handle<QuotaOptions>(async ({ connection: { client }, options, args }) => {
       const change = quotaChangeOf(options);
       const params = { project: args[0] ?? '' };
-      const { quota: current, etag } = await client
-        .call('getProjectQuota', { params })
-        .catch(explainOldManager);
+      const { quota: current, etag } = await client.call('getProjectQuota', { params });
       printQuota(
         (await client.call('setProjectQuota', { params, body: { quota: change(current), etag } })).item,
       );
@@ -71,9 +68,7 @@ export function registerQuota(project: Command): void {
     .examples('swarm project quota rm staging')
     .handle(async ({ connection: { client }, args }) => {
       for (const name of args) {
-        await client
-          .call('setProjectQuota', { params: { project: name }, body: { quota: {} } })
-          .catch(explainOldManager);
+        await client.call('setProjectQuota', { params: { project: name }, body: { quota: {} } });
         print(name);
       }
     });

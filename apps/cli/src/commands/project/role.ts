@@ -8,7 +8,6 @@ import { SwarmError, defined } from '@skep/kernel';
 
 import { print, printList, type ListOptions } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
-import { explainOldManager } from './legacy-managers.ts';
 
 type RoleBody = BodyOf<'putProjectRole'>;
 
@@ -40,7 +39,7 @@ export function registerRole(program: Command): void {
     .handle<ListOptions>(async ({ connection: { client }, options }) => {
       printList<ProjectRoleView>(
         {
-          items: (await client.call('listProjectRoles', {}).catch(explainOldManager)).items,
+          items: (await client.call('listProjectRoles', {})).items,
           header: ['NAME', 'TYPE', 'DESCRIPTION', 'PERMISSIONS'],
           row: ({ name, isBuiltIn, description = '', permissions }) => [
             name,
@@ -63,13 +62,11 @@ export function registerRole(program: Command): void {
       const { permission = [], description } = options;
       const body = defined<RoleBody>({ permissions: parsePermissions(permission), description });
       const request = connection.client.call('putProjectRole', { params: { role: args[0] ?? '' }, body });
-      print((await request.catch(explainOldManager)).item.name);
+      print((await request).item.name);
     });
   role
     .command('rm <role...>')
     .description('remove custom roles that no binding or token uses')
     .examples('swarm role rm support')
-    .handleRemove(({ client }, name) =>
-      client.call('removeProjectRole', { params: { role: name } }).catch(explainOldManager),
-    );
+    .handleRemove(({ client }, name) => client.call('removeProjectRole', { params: { role: name } }));
 }

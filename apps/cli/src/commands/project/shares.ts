@@ -4,7 +4,6 @@ import { SharedKind, qualifiedName, type Share } from '@skep/model';
 
 import { print, printList, type ListOptions } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
-import { explainOldManager } from './legacy-managers.ts';
 
 type ShareOptions = Readonly<Partial<Record<SharedKind | 'with', readonly string[]>>>;
 
@@ -17,7 +16,7 @@ function addObjectOptions(command: Command): Command {
 
 async function listShares(client: Client, project: string): Promise<Share[]> {
   const request = client.call('listShares', { params: { project }, headers: LINEARIZABLE });
-  return (await request.catch(explainOldManager)).items;
+  return (await request).items;
 }
 
 /** Changes the projects that can use each object of the options. */

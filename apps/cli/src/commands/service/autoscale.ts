@@ -72,8 +72,6 @@ function registerSet(autoscale: Command): void {
         'no setting given; specify a range and a target, such as --max 10 --cpu 70%',
       );
     }
-    // An older manager would store the labels and ignore them.
-    await client.call('listAutoscalers', { query: { limit: 1 } });
     noteWarnings((await client.call('patchService', { params, body })).warnings);
     print(renderStatus(await client.call('getAutoscaler', { params }), Date.now()));
   });

@@ -7,7 +7,7 @@ import { formatStage } from '../../terminal/stage-text.ts';
 
 /**
  * Formats the healthy and desired slots of a service or stack, as the console shows them. It counts running tasks instead
- * for managers up to 0.2.0, and if no task is desired, because scripts wait for 0/0 until the last task has stopped.
+ * if the response has no slots or no task is desired, because scripts wait for 0/0 until the last task has stopped.
  */
 export function formatCounts({ tasks, slots }: Pick<ServiceView, 'tasks' | 'slots'>): string {
   return slots === undefined || slots.desired === 0

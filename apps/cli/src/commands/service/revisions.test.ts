@@ -14,7 +14,7 @@ test('resolves a revision by its number or its ID', () => {
   expect([1, 2, 57, 90].map((requested) => resolveRevision(revisions, requested))).toEqual([3, 57, 57, 90]);
 });
 
-test('passes an unknown revision through, and accepts older managers without numbers', () => {
+test('passes an unknown revision through, and accepts revisions without numbers', () => {
   expect(resolveRevision(revisions, 4)).toBe(4);
   expect(resolveRevision([{ revision: 57 }], 57)).toBe(57);
 });

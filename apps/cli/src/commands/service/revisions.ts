@@ -46,12 +46,6 @@ export function registerRevisions(service: Command): void {
             message ?? '',
           ],
           id: ({ revision }) => String(revision),
-          // Template fields of 0.1.0 and 0.2.0.
-          fields: ({ revision, actor, atMs }) => ({
-            Version: String(revision),
-            By: actor.name,
-            When: ago(atMs, nowMs),
-          }),
         },
         options,
       );

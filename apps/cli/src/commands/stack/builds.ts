@@ -20,7 +20,6 @@ import { buildOnCluster, usesCluster, type BuildPlacement } from '../build/clust
 import { BuildSteps } from '../build/steps.ts';
 import { sendBuild, toClusterBuild } from './build-request.ts';
 import type { StackInput, StackText } from './input.ts';
-import { isLegacyBuildWarning } from './legacy-warnings.ts';
 import { pinnedReference, type FindImage } from './pinned-reference.ts';
 
 /** A step that takes longer is shown even though its cache status is unknown. */
@@ -158,25 +157,16 @@ function withImages(input: StackText, images: BuiltImages): StackText {
 
 const PLACEHOLDER_DIGEST = `sha256:${'0'.repeat(64)}`;
 
-/**
- * Plans the deploy with placeholder digests. @throws SwarmError for a blocker, or if the managers are too old to run
- * built images.
- */
+/** Plans the deploy with placeholder digests. @throws SwarmError for a blocker. */
 async function preflight({ connection, stack, input }: Deploy, planOptions: object): Promise<void> {
   const names = [...new Set(input.builtNames.values())];
   const text = withImages(input, new Map(names.map((name) => [name, `${name}@${PLACEHOLDER_DIGEST}`])));
-  const { blockers, warnings } = await connection.client.call('planStack', {
+  const { blockers } = await connection.client.call('planStack', {
     params: { stack },
     body: { ...text, ...planOptions },
   });
   if (blockers.length > 0) {
     throw new SwarmError('failed_precondition', blockers.map(({ message }) => message).join('\n'));
-  }
-  if (warnings.some(isLegacyBuildWarning)) {
-    throw new SwarmError(
-      'failed_precondition',
-      'the managers are too old to run locally built images; upgrade them, or push the images and deploy with --no-build',
-    );
   }
 }
 

@@ -21,7 +21,7 @@ export interface BuildFlags {
 export const REBUILD_HELP =
   'pull the base images and build all images again, even if their inputs are unchanged';
 
-/** Returns undefined without the flag, because older managers do not know the field. */
+/** Returns undefined without the flag. */
 export function parseRebuild({ build, rebuild }: BuildFlags): true | undefined {
   if (rebuild === true && build === false) {
     throw new SwarmError('invalid_argument', '--rebuild cannot be used with --no-build');
@@ -53,30 +53,14 @@ export function parseBuildSetting(
   });
 }
 
-/**
- * Sends a deploy or plan with its build setting. A stack that already syncs keeps its setting unless a flag changes it, and
- * any other builds. If the managers are too old for the setting and no flag asks for builds, it is sent again without.
- */
-export async function withBuildSetting<T>(
+/** Returns the build setting of a deploy or plan. A stack that already syncs keeps its own unless a flag changes it. Others build. */
+export function buildSettingOf(
   git: StackGitView | undefined,
   flags: BuildFlags,
-  send: (setting: { build?: StackGitBuild | null }) => Promise<T>,
-): Promise<T> {
+): { build?: StackGitBuild | null } {
   const requested = parseBuildSetting(flags, git?.build);
   const build = requested === undefined && git === undefined ? {} : requested;
-  try {
-    return await send(build === undefined ? {} : { build });
-  } catch (error: unknown) {
-    if (!isSwarmError(error) || !error.fields.some(({ path }) => path === 'build')) {
-      throw error;
-    }
-    if (requested !== undefined && requested !== null) {
-      const message =
-        'builds by Git sync require a newer version of Skep on all managers; upgrade them, or use --no-build';
-      throw new SwarmError('failed_precondition', message, { cause: error });
-    }
-    return send({});
-  }
+  return build === undefined ? {} : { build };
 }
 
 /** Returns the result of a sync request. If the sync builds images, this shows their logs and waits for its deploy. */

@@ -16,7 +16,7 @@ test('a repeated deploy keeps the settings and variables that it omits', () => {
   expect(withStoredSource({ address }, STORED)).toEqual({ ...KEPT, variableChanges: {} });
 });
 
-test('a deploy with all variables uses only the fields of older managers', () => {
+test('a deploy with all variables replaces the stored ones', () => {
   const variables = { A: '1', B: '2' };
   expect(withStoredSource({ address, variables }, STORED)).toEqual({ ...KEPT, variables });
 });

@@ -1,5 +1,5 @@
 import type { BodyOf, StackGitView } from '@skep/contract';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound } from '../../connection/errors.ts';
@@ -34,7 +34,7 @@ export function withStoredSource(
     secret: isSameServer ? secret : undefined,
     prune: prune ? undefined : false,
   });
-  // Older managers do not know `variableChanges`, so it is sent only if there is a variable to keep.
+  // `variables` replaces the stored ones, and `variableChanges` keeps those that it does not name.
   return stored.variables.every((name) => Object.hasOwn(variables, name))
     ? { ...kept, ...source }
     : { ...kept, ...given, variableChanges: variables };
@@ -55,25 +55,4 @@ export function assertStoredVariables(
     const known = variables.length === 0 ? 'it has none' : `use one of ${variables.join(', ')}`;
     throw new SwarmError('not_found', `--env-rm: the Git sync has no variable ${unknown}; ${known}`);
   }
-}
-
-/** Rethrows the error of a request, with a remedy if the managers do not know one of its fields. */
-export function explainOldManager(cause: unknown): never {
-  const rejects = (field: string): boolean =>
-    isSwarmError(cause) && cause.fields.some(({ path }) => path === field);
-  if (rejects('variableChanges')) {
-    const message =
-      'the managers are too old to keep the stored variables; upgrade them, or pass all variables to "swarm stack deploy --git"';
-    throw new SwarmError('failed_precondition', message, { cause });
-  }
-  if (rejects('resolveImage')) {
-    throw new SwarmError(
-      'failed_precondition',
-      'the managers are too old for --resolve-image; upgrade them',
-      { cause },
-    );
-  }
-  throw rejects('rebuild')
-    ? new SwarmError('failed_precondition', 'the managers are too old for --rebuild; upgrade them', { cause })
-    : cause;
 }

@@ -10,7 +10,7 @@ import { waitForDeploy, waitForSync } from '../../wait/stack-deploy.ts';
 import { collect, type Command } from '../command.ts';
 import { readText } from '../read-bytes.ts';
 import { REBUILD_HELP, followSync, parseBuildSetting, parseRebuild, type BuildFlags } from './git-builds.ts';
-import { assertStoredVariables, explainOldManager, storedGit } from './git-settings.ts';
+import { assertStoredVariables, storedGit } from './git-settings.ts';
 import { variablesFromFlags, type FileOptions } from './input.ts';
 import { renderDrift, renderPlan } from './plan.ts';
 
@@ -185,7 +185,7 @@ export function registerGit(stack: Command): void {
       const wait = { ...params, flags: options };
       const follow = { ...params, isQuiet: options.quiet };
       if (Object.keys(changes).length > 0) {
-        const response = client.call('updateStackGit', { params, body: changes }).catch(explainOldManager);
+        const response = client.call('updateStackGit', { params, body: changes });
         const updated = await followSync(connection, follow, response);
         printDeployed(updated);
         if (updated.plan !== undefined) {
@@ -194,10 +194,7 @@ export function registerGit(stack: Command): void {
       }
       const { sync, reset } = options;
       if (sync === true || reset === true || rebuild === true) {
-        // Not syncStackGit: managers of 0.2.0 do not have it.
-        const response = client
-          .call('lookAtStackGit', { params, body: defined({ reset, rebuild }) })
-          .catch(explainOldManager);
+        const response = client.call('syncStackGit', { params, body: defined({ reset, rebuild }) });
         const synced = await followSync(connection, follow, response);
         printDeployed(synced);
         await waitForSync(connection, wait, synced);

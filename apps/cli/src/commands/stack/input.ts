@@ -18,6 +18,7 @@ import { SwarmError } from '@skep/kernel';
 import { keyValues } from '../../flags/parse.ts';
 import { note } from '../../terminal/output.ts';
 import { readText } from '../read-bytes.ts';
+import { fileSetVariable } from './file-set.ts';
 import { listMounted } from './mounted-files.ts';
 import { printDeferred, type LocalWarning } from './plan.ts';
 
@@ -40,7 +41,6 @@ export interface StackText {
 export interface StackInput extends StackText, Pick<StackSpecs, 'builds' | 'builtNames'> {
   /** The base directory for relative paths. */
   readonly folder: string;
-  readonly hasNestedSettings?: true | undefined;
   readonly texts?: readonly NamedText[];
   /** The warnings that the CLI prints itself. The manager returns them too. */
   readonly warnings: readonly LocalWarning[];
@@ -84,14 +84,13 @@ export function readInput(name: string, options: FileOptions): StackInput {
     const { builds, builtNames } = stack;
     return {
       source,
-      variables: Object.fromEntries(used),
+      variables: { ...Object.fromEntries(used), ...fileSetVariable(project) },
       files: Object.fromEntries(sent),
       warnings,
       texts,
       folder,
       builds,
       builtNames,
-      hasNestedSettings: stack.hasNestedSettings,
     };
   }
 }

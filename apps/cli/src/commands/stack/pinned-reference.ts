@@ -12,7 +12,7 @@ export type FindImage = (reference: string) => Promise<HostImage | undefined>;
 
 /**
  * Returns the digest reference under which a stack runs a local image. Keeps the deployed reference if it resolves to
- * the same image, so that tasks do not restart. Returns undefined if the engine is too old to report a digest.
+ * the same image, so that tasks do not restart. Returns undefined if the engine reports no digest.
  */
 export async function pinnedReference(
   name: string,

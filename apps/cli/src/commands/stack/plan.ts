@@ -3,13 +3,15 @@ import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract
 import { hideSecretsInField } from '@skep/kernel/hide-secrets';
 
 import { note } from '../../terminal/output.ts';
-import { isLegacyBuildWarning } from './legacy-warnings.ts';
 
 /** A Compose warning that the CLI reports itself, with its file and line. */
 export interface LocalWarning extends Pick<FieldProblem, 'path' | 'message'> {
   /** The line to print after the plan, whose warnings about data are more important. */
   readonly deferred?: string;
 }
+
+/** Whether a warning is about the `build` key of a service, as is that about images that are not built. */
+const isUnbuiltWarning = ({ path }: LocalWarning): boolean => path.endsWith('.build');
 
 /** Compares the text, because all Compose warnings share one code. A manager's other wording is printed, never dropped. */
 function hasDuplicate(warnings: readonly LocalWarning[], { path, message }: LocalWarning): boolean {
@@ -39,7 +41,7 @@ export function renderPlan(
   const isReported = ({ path, message }: LocalWarning): boolean =>
     hasDuplicate(localWarnings, { path, message }) ||
     // The manager lists only the images that are not built yet, so its message can differ.
-    (isLegacyBuildWarning({ path, message }) && localWarnings.some(isLegacyBuildWarning));
+    (isUnbuiltWarning({ path, message }) && localWarnings.some(isUnbuiltWarning));
   const located = ({ line, message }: FieldProblem): string => {
     const location = line === undefined || texts.length === 0 ? undefined : locateInTexts(texts, line);
     return location === undefined ? message : `${message} (${location.name}:${String(location.line)})`;

@@ -1,8 +1,7 @@
 import { asRebuild } from '@skep/compose';
-import type { Client, Plan, ServiceView, StackView } from '@skep/contract';
+import type { Plan, ServiceView, StackView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
-import { ignoreMissingEndpoint } from '../../connection/errors.ts';
 import { parseBuildTimeout } from '../../flags/build.ts';
 import { formatTerm } from '../../terminal/deployment-text.ts';
 import { ago, note, print, printJson, printRaw, type ListOptions } from '../../terminal/output.ts';
@@ -18,8 +17,9 @@ import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/ta
 import { noteRemainingVolumes } from '../volume/placements.ts';
 import { registerStackBackup } from './backup.ts';
 import { printPlannedBuilds, withBuiltImages, withExistingImages } from './builds.ts';
-import { REBUILD_HELP, followSync, parseRebuild, withBuildSetting } from './git-builds.ts';
-import { explainOldManager, storedGit, withStoredSource } from './git-settings.ts';
+import { assertSameFileSet } from './file-set.ts';
+import { REBUILD_HELP, followSync, parseRebuild, buildSettingOf } from './git-builds.ts';
+import { storedGit, withStoredSource } from './git-settings.ts';
 import {
   addGitOptions,
   addSyncOptions,
@@ -128,21 +128,10 @@ function addFileOptions(command: Command): Command {
 }
 
 /**
- * The options that a plan and its deploy share. Defaults are omitted, because older managers do not know these fields.
+ * The options that a plan and its deploy share.
  */
 function planOptions({ prune, reset }: PlanOptions): { prune?: false; reset?: true } {
   return { ...(prune === false ? { prune } : {}), ...(reset === true ? { reset } : {}) };
-}
-
-/** The managers without deployments also ignore `x-skep` of a service. */
-async function assertSettingsSupported(client: Client, input: StackInput): Promise<void> {
-  const probe = () => client.call('listDeployments', { query: { limit: 1 } }).catch(ignoreMissingEndpoint);
-  if (input.hasNestedSettings === true && (await probe()) === undefined) {
-    throw new SwarmError(
-      'unimplemented',
-      'x-skep requires managers of version 0.4.0; upgrade, or use labels',
-    );
-  }
 }
 
 function registerPlan(stack: Command): void {
@@ -168,19 +157,17 @@ function registerPlan(stack: Command): void {
       if (gitSource !== undefined) {
         const stored = await storedGit(connection, name);
         const body = withStoredSource({ ...gitSource, ...planOptions(options) }, stored);
+        const setting = buildSettingOf(stored, options);
         printPlan(
-          await withBuildSetting(stored, options, (setting) =>
-            connection.client.call('planStackGit', { params, body: { ...body, ...setting, ...lookups } }),
-          ).catch(explainOldManager),
+          await connection.client.call('planStackGit', { params, body: { ...body, ...setting, ...lookups } }),
         );
         return;
       }
       const input = template ?? readInput(name, options);
-      await assertSettingsSupported(connection.client, input);
       printPlannedBuilds(input);
       const text = await withExistingImages({ connection, stack: name, input });
       const body = { ...text, ...planOptions(options), ...lookups };
-      printPlan(await connection.client.call('planStack', { params, body }).catch(explainOldManager), input);
+      printPlan(await connection.client.call('planStack', { params, body }), input);
     });
   }
 }
@@ -211,7 +198,10 @@ function registerDeploy(stack: Command): void {
       const rebuild = parseRebuild(options);
       if (gitSource === undefined) {
         const read = template ?? readInput(name, options);
-        await assertSettingsSupported(connection.client, read);
+        if (template === undefined && options.composeFile === undefined) {
+          const paths = read.texts?.map((text) => text.name) ?? [];
+          await assertSameFileSet(connection.client, name, { ...read, paths });
+        }
         const input = rebuild === true ? { ...read, builds: read.builds.map(asRebuild) } : read;
         const timeoutMs = parseBuildTimeout('--build-timeout', options.buildTimeout);
         const deploy = { connection, stack: name, input, placement: { node: options.buildNode, timeoutMs } };
@@ -231,13 +221,9 @@ function registerDeploy(stack: Command): void {
           ...withStoredSource({ ...gitSource, ...planOptions(options) }, stored),
           ...defined({ pollIntervalMs: stored?.pollIntervalMs, rebuild }),
           ...parseSyncOptions(options),
+          ...buildSettingOf(stored, options),
         };
-        const response = withBuildSetting(stored, options, (setting) =>
-          connection.client.call('deployStackGit', {
-            params: { stack: name },
-            body: { ...body, ...setting },
-          }),
-        ).catch(explainOldManager);
+        const response = connection.client.call('deployStackGit', { params: { stack: name }, body });
         const deployed = await followSync(connection, { stack: name, isQuiet: options.quiet }, response);
         printDeployed(deployed);
         await waitForDeploy(connection, wait, deployed);
@@ -271,7 +257,7 @@ function registerRollback(stack: Command): void {
       const params = { stack: name };
       const target =
         options.revision === undefined
-          ? defaultTarget(await client.call('getStack', { params }))
+          ? { rollback: true as const }
           : { revision: parseRevision(options.revision) };
       const body = { ...target, ...planOptions(options) };
       if (options.dryRun === true) {
@@ -283,21 +269,6 @@ function registerRollback(stack: Command): void {
       print(renderPlan(deployed.plan));
       await waitForDeploy(connection, { stack: name, flags: options }, deployed);
     });
-}
-
-/** Managers up to 0.3.0 do not know which revision served. */
-function defaultTarget({
-  name,
-  revision,
-  rollbackRevision,
-}: StackView): { rollback: true } | { revision: number } {
-  if (rollbackRevision !== undefined) {
-    return { rollback: true };
-  }
-  if (revision === 1) {
-    throw new SwarmError('failed_precondition', `stack ${name} has no previous revision`);
-  }
-  return { revision: revision - 1 };
 }
 
 function parseRevision(text: string): number {

@@ -82,8 +82,6 @@ async function list(open: Connect, query: string, options: SearchOptions): Promi
       header: ['NAME', 'APPLICATION', 'CATEGORY', 'VERSION', 'DESCRIPTION'],
       row: (item) => [item.name, item.title, item.category, item.version ?? '', item.about.en],
       id: ({ name }) => name,
-      // Template field of 0.2.0.
-      fields: ({ title }) => ({ Program: title }),
     },
     options,
   );

@@ -1,5 +1,5 @@
 import type { BodyOf, TemplateRepositoryView } from '@skep/contract';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ago, note, noteWarnings, print, printList, type ListOptions } from '../../terminal/output.ts';
@@ -14,16 +14,8 @@ interface AddOptions {
 
 const NO_REPOSITORIES = 'No template repositories. Add one with: swarm template repo add NAME URL';
 
-/** Lists the template repositories. A manager that predates them has none. */
 export async function listRepositories({ client }: Connection): Promise<readonly TemplateRepositoryView[]> {
-  try {
-    return (await client.call('listTemplateRepositories', {})).items;
-  } catch (error) {
-    if (isSwarmError(error, 'not_found') || isSwarmError(error, 'unimplemented')) {
-      return [];
-    }
-    throw error;
-  }
+  return (await client.call('listTemplateRepositories', {})).items;
 }
 
 /** Describes a failed fetch, and what it means for the templates. */

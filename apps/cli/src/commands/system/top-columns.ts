@@ -63,7 +63,7 @@ function percent(part: number): string {
   return `${(part * 100).toFixed(1)} %`;
 }
 
-export function reservedPercent({ memoryReservedBytes, memoryTotalBytes }: NodeUsage): number {
+function reservedPercent({ memoryReservedBytes, memoryTotalBytes }: NodeUsage): number {
   return memoryTotalBytes === 0 ? 0 : Math.round((memoryReservedBytes / memoryTotalBytes) * 100);
 }
 

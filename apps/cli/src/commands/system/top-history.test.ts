@@ -110,10 +110,6 @@ test('prints the recommendation and its command below the table', async () => {
   expect(JSON.parse(printed)).toEqual([{ ...web, marks: [], proposal }]);
 });
 
-test('asks for an upgrade when the managers are too old', async () => {
-  await expect(showHistory(client([], ['web']), 'services', DAY, {})).rejects.toThrow('upgrade them');
-});
-
 test('parses --since as a duration from 1m to 31d', () => {
   expect(parseRange('1h30m')).toBe('90m');
   expect(parseRange('31d')).toBe('44640m');

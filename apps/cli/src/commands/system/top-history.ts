@@ -1,7 +1,7 @@
 import type { Client, QueryOf, ResourceProposal, UsageHistoryFigure, UsageHistoryView } from '@skep/contract';
 import { SwarmError, formatBytes, parseDurationMs } from '@skep/kernel';
 
-import { ignoreMissingEndpoint } from '../../connection/errors.ts';
+import { ignoreNotFound } from '../../connection/errors.ts';
 import { note, print, printList, type ListOptions } from '../../terminal/output.ts';
 import { cellOf, sortByColumn, type Column } from './top-columns.ts';
 import { listRoutes, trafficColumns } from './top-routes.ts';
@@ -92,17 +92,9 @@ async function fetchHistories(
     const responses = targets
       .slice(first, first + REQUEST_BATCH_SIZE)
       .map((target) =>
-        client
-          .call('getUsageHistory', { query: { ...target, range, points: POINTS } })
-          .catch(ignoreMissingEndpoint),
+        client.call('getUsageHistory', { query: { ...target, range, points: POINTS } }).catch(ignoreNotFound),
       );
     found.push(...(await Promise.all(responses)).filter((response) => response !== undefined));
-  }
-  if (found.length === 0 && targets.length > 0) {
-    throw new SwarmError(
-      'unimplemented',
-      'the managers are too old to record usage history; upgrade them, or omit --since',
-    );
   }
   return found;
 }

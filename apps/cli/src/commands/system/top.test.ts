@@ -86,18 +86,6 @@ test('shows unknown node usage as a dash, not zero', async () => {
   ]);
 });
 
-test('keeps the JSON and template fields of 0.1.0', async () => {
-  const loaded = await loadUsage(client({ '/usage/nodes': NODES }), 'nodes', { names: [], sort: undefined });
-  loaded.print({ format: 'json' });
-  expect(JSON.parse(printed)).toMatchObject([
-    { node: 'host-1', state: 'ready', tasks: 12, memoryReservedPercent: 25 },
-    { node: 'host-2', memoryReservedPercent: 0 },
-  ]);
-  printed = '';
-  loaded.print({ format: '{{.Node}} {{.CPU}} {{.MemoryReserved}}' });
-  expect(printed).toBe('host-1 25.0 % 25 %\nhost-2 - 0 %\n');
-});
-
 test('sorts tasks by CPU or the given column, and filters them by name', async () => {
   const tasks = [
     task('web.1', { cpusUsed: 0.1, memoryUsedBytes: 300 }),
@@ -118,42 +106,6 @@ test('sorts tasks by CPU or the given column, and filters them by name', async (
   await expect(loadUsage(client({}), 'web', { names: [], sort: undefined })).rejects.toThrow(
     'use nodes, services, tasks or routes',
   );
-});
-
-test('falls back to reservations on a 0.1.0 manager', async () => {
-  const meta = { version: 1, createdAtMs: 1, updatedAtMs: 1 };
-  const node = {
-    ...meta,
-    id: 'n1',
-    spec: { role: 'manager', availability: 'active' },
-    status: { state: 'ready', addr: '' },
-    description: {
-      hostname: 'host-1',
-      platform: { os: 'linux', architecture: 'x86_64' },
-      resources: { nanoCpus: 1, memoryBytes: 4 * GIB },
-      engine: { version: '0.1.0' },
-    },
-  };
-  const runningTask = {
-    ...meta,
-    id: 't1',
-    serviceId: 's1',
-    serviceName: 'web',
-    slot: 1,
-    nodeId: 'n1',
-    spec: { container: { image: 'nginx' }, resources: { reservations: { memoryBytes: GIB } } },
-    specVersion: 1,
-    status: { state: 'running', atMs: 1, message: '' },
-    desiredState: 'running',
-    networks: [],
-  };
-  const loaded = await loadUsage(client({ '/nodes': [node], '/tasks': [runningTask] }), 'nodes', {
-    names: [],
-    sort: undefined,
-  });
-  loaded.print({ format: '{{.Node}} {{.Tasks}} {{.CPU}} {{.MemoryReserved}}' });
-  expect(printed).toBe('host-1 1 - 25 %\n');
-  expect(stderr).toContain('upgraded');
 });
 
 test('shows the traffic of the routes of a service or domain', async () => {

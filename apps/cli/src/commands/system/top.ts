@@ -1,18 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { Client, NodeUsage } from '@skep/contract';
+import type { Client } from '@skep/contract';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-import { isMissingEndpoint } from '../../connection/errors.ts';
 import { qualify } from '../../connection/project.ts';
-import {
-  note,
-  print,
-  printList,
-  renderTable,
-  type ListOptions,
-  type Listing,
-} from '../../terminal/output.ts';
+import { print, printList, renderTable, type ListOptions, type Listing } from '../../terminal/output.ts';
 import type { Command } from '../command.ts';
 import {
   NODE_COLUMNS,
@@ -20,7 +12,6 @@ import {
   TASK_COLUMNS,
   cellOf,
   findColumn,
-  reservedPercent,
   sortByColumn,
   type Column,
 } from './top-columns.ts';
@@ -123,8 +114,8 @@ export async function loadUsage(
   const query = names.length === 0 ? {} : { name: [...names] };
   switch (kind) {
     case 'nodes': {
-      const items = await readNodes(client, query);
-      return toUsageTable(sortByColumn(items, NODE_COLUMNS, sort ?? 'node'), NODE_COLUMNS, withLegacyFields);
+      const { items } = await client.call('listNodeUsage', { query });
+      return toUsageTable(sortByColumn(items, NODE_COLUMNS, sort ?? 'node'), NODE_COLUMNS);
     }
     case 'services': {
       const { items } = await client.call('listServiceUsage', { query });
@@ -151,10 +142,9 @@ export async function loadUsage(
 function toUsageTable<T extends { readonly name: string }>(
   items: readonly T[],
   columns: readonly Column<T>[],
-  toJson: (item: T) => T = (item) => item,
 ): UsageTable {
   const listing: Listing<T> = {
-    items: items.map(toJson),
+    items,
     header: columns.map(({ title }) => title),
     row: (item) => columns.map((column) => cellOf(column, item)),
     id: ({ name }) => name,
@@ -165,37 +155,4 @@ function toUsageTable<T extends { readonly name: string }>(
     },
     table: () => renderTable(listing.header, listing.items.map(listing.row)),
   };
-}
-
-/** Adds the JSON fields of 0.1.0. */
-function withLegacyFields(item: NodeUsage): NodeUsage {
-  return Object.assign({ node: item.name, memoryReservedPercent: reservedPercent(item) }, item);
-}
-
-/** Falls back to reservations on a 0.1.0 manager, which reports no usage. */
-async function readNodes(client: Client, query: { readonly name?: string[] }): Promise<readonly NodeUsage[]> {
-  try {
-    return (await client.call('listNodeUsage', { query })).items;
-  } catch (error: unknown) {
-    if (!isMissingEndpoint(error)) {
-      throw error;
-    }
-    note(`node usage is unavailable until all managers are upgraded: ${errorMessage(error)}`);
-  }
-  const [nodes, tasks] = await Promise.all([
-    client.call('listNodes', { query }),
-    client.call('listTasks', { query: { state: ['running'] } }),
-  ]);
-  return nodes.items.map((node) => {
-    const nodeTasks = tasks.items.filter(({ nodeId }) => nodeId === node.id);
-    const reserved = nodeTasks.map(({ spec }) => spec.resources?.reservations?.memoryBytes ?? 0);
-    return {
-      id: node.id,
-      name: node.spec.name || (node.description?.hostname ?? node.id),
-      state: node.status.state,
-      tasks: nodeTasks.length,
-      memoryReservedBytes: reserved.reduce((sum, bytes) => sum + bytes, 0),
-      memoryTotalBytes: node.description?.resources.memoryBytes ?? 0,
-    };
-  });
 }

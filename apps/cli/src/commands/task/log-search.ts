@@ -133,10 +133,6 @@ async function readPage(
   const reader = new LogReader();
   const pages: Page[] = [];
   const isInterrupted = await readLogSocket(connection, request, (frame) => {
-    // An older manager lists the types of frames that it accepts.
-    if (frame.t === 'error' && frame.code === 'invalid_argument' && frame.message.startsWith('t: ')) {
-      throw new SwarmError('unimplemented', 'the manager is too old to search logs; upgrade it');
-    }
     reader.read(frame).forEach((line) => onLine(line));
     if (frame.t === 'page') {
       pages.push(frame);

@@ -128,7 +128,6 @@ async function selectAny(connection: Connection, name: string): Promise<StartFra
   }
   const [, service = name, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
   const query = { service: [service], limit: slot === undefined ? 1 : ENDED_TASKS_MAX };
-  // An older manager has no retained logs.
   const { items = [], missing = [] } =
     (await client.call('listEndedTasks', { query }).catch(ignoreNotFound)) ?? {};
   if (slot === undefined) {

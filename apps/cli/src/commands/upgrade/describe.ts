@@ -15,19 +15,9 @@ const STEPS: Readonly<Record<UpgradeNode['step'], string>> = {
   done: 'done',
 };
 
-/** The values of the template field `.State`, as in 0.2.0. */
-export const LEGACY_STEPS: typeof STEPS = {
-  waiting: 'waits for its package',
-  fetching: 'fetches its package',
-  ready: 'has its package',
-  installing: 'installs',
-  watching: 'runs the new version and is watched',
-  done: 'done',
-};
-
 /** The current step of a node, or `stopped` after a failure. */
-export function stepOf({ step, failure }: Pick<UpgradeNode, 'step' | 'failure'>, names = STEPS): string {
-  return failure === undefined ? names[step] : 'stopped';
+export function stepOf({ step, failure }: Pick<UpgradeNode, 'step' | 'failure'>): string {
+  return failure === undefined ? STEPS[step] : 'stopped';
 }
 
 const plural = (count: number, word: string): string => `${String(count)} ${word}${count === 1 ? '' : 's'}`;

@@ -3,7 +3,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { LINEARIZABLE, type Client, type UpgradeView } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, isSwarmError } from '@skep/kernel';
 
-import { isMissingEndpoint } from '../../connection/errors.ts';
 import type { ProgressLine } from '../../terminal/progress-line.ts';
 import {
   describeStart,
@@ -37,9 +36,7 @@ export async function followUpgrade(
   for (;;) {
     const upgrade = await pollUpgrade(client, performance.now() - lastResponseMs < outageMs);
     if (upgrade === 'gone') {
-      line.end(
-        'The connected manager now runs a version without "swarm upgrade". Check the versions with "swarm node ls".',
-      );
+      line.end('The cluster no longer has a record of the upgrade. Check the versions with "swarm node ls".');
       return;
     }
     if (upgrade !== undefined) {
@@ -79,7 +76,7 @@ function reportIfEnded(upgrade: UpgradeView, line: FollowOptions['line']): boole
 }
 
 /**
- * Returns undefined while the manager is unreachable, and `gone` if it was downgraded to a version without upgrades.
+ * Returns undefined while the manager is unreachable, and `gone` if the cluster has no upgrade.
  */
 async function pollUpgrade(client: Client, canRetry: boolean): Promise<UpgradeView | 'gone' | undefined> {
   try {
@@ -87,9 +84,6 @@ async function pollUpgrade(client: Client, canRetry: boolean): Promise<UpgradeVi
     const { item } = await client.call('getUpgrade', { headers: LINEARIZABLE });
     return item ?? 'gone';
   } catch (error) {
-    if (isMissingEndpoint(error)) {
-      return 'gone';
-    }
     if (!isSwarmError(error) || !ERROR_MAPPINGS[error.code].isRetryable) {
       throw error;
     }

@@ -5,7 +5,7 @@ import { parseMilliseconds } from '../../flags/parse.ts';
 import { ago, note, print, printList, type ListOptions } from '../../terminal/output.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
 import type { Command } from '../command.ts';
-import { LEGACY_STEPS, renderPlan, stepOf, describeFailure } from './describe.ts';
+import { renderPlan, stepOf, describeFailure } from './describe.ts';
 import { followUpgrade } from './follow.ts';
 import { sendPackage } from './send-package.ts';
 
@@ -111,8 +111,6 @@ function printStatus(item: UpgradeView, options: ListOptions): void {
       header: ['NODE', 'STATUS', 'VERSION', 'TARGET VERSION'],
       row: (node) => [node.name, stepOf(node), node.version, node.targetVersion],
       id: ({ nodeId }) => nodeId,
-      // Template fields of 0.2.0.
-      fields: (node) => ({ State: stepOf(node, LEGACY_STEPS), Runs: node.version, Gets: node.targetVersion }),
     },
     options,
   );

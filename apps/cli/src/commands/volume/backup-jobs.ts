@@ -1,21 +1,18 @@
 import type { BackupJobView, BodyOf, Client, ResponseOf } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
 
-import { isMissingEndpoint } from '../../connection/errors.ts';
 import { noteWarnings, print } from '../../terminal/output.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import { pollUntilDone } from '../../wait/poll.ts';
 import type { Command } from '../command.ts';
 import { readSecretFile } from '../read-bytes.ts';
-import { requirePlacements } from './placements.ts';
 
 type Backup = ResponseOf<'listBackups'>['items'][number];
 type JobRequest = BodyOf<'startBackupJob'>;
 type Quiet = Pick<WaitFlags, 'quiet'>;
 
 interface JobOptions extends Quiet {
-  readonly fallback?: (error: unknown) => Promise<{ readonly item: Backup }>;
   /** Receives the backup of a job that has failed. */
   readonly onFailure?: (backup: Backup) => void;
 }
@@ -43,23 +40,15 @@ export function readPassphraseFile({ passphraseFile }: PassphraseFlag): string |
 }
 
 /**
- * Starts a job and waits for it without a time limit. `fallback` runs instead on a manager without backup jobs.
+ * Starts a job and waits for it without a time limit.
  * @throws SwarmError with the error of the job; `unavailable` when a change of leader ended it.
  */
 export async function runBackupJob(
   client: Client,
   body: JobRequest,
-  { quiet, fallback, onFailure }: JobOptions,
+  { quiet, onFailure }: JobOptions,
 ): Promise<Backup | undefined> {
-  let started: BackupJobView;
-  try {
-    started = (await client.call('startBackupJob', { body })).item;
-  } catch (error) {
-    if (fallback === undefined || !isMissingEndpoint(error)) {
-      throw error;
-    }
-    return (await fallback(error)).item;
-  }
+  const { item: started } = await client.call('startBackupJob', { body });
   const { state, error, backup, warnings = [] } = await waitForJob(client, started, quiet === true);
   noteWarnings(warnings);
   if (state === 'failed') {
@@ -107,11 +96,7 @@ export async function restoreImages(
   choice: Omit<Extract<JobRequest, { type: 'restore-images' }>, 'type'>,
   { quiet = false }: Quiet,
 ): Promise<void> {
-  const fallback = async (error: unknown): Promise<never> => {
-    await requirePlacements(client);
-    throw error;
-  };
-  const backup = await runBackupJob(client, { type: 'restore-images', ...choice }, { quiet, fallback });
+  const backup = await runBackupJob(client, { type: 'restore-images', ...choice }, { quiet });
   const images = backup?.images ?? [];
   const name = backup?.name ?? 'the backup';
   print(images.length === 0 ? `No images found in ${name}.` : `Restored the images of ${name}:`);

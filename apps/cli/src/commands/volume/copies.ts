@@ -80,7 +80,7 @@ export async function readInventory(
 }
 
 async function readCluster(client: Client, query: CopyQuery, signal?: AbortSignal): Promise<Inventory> {
-  const records = (await readPlacements(client, signal))?.items ?? [];
+  const { items: records } = await readPlacements(client, signal);
   const nodes = query.nodes === undefined ? undefined : await resolveNodes(client, query.nodes, records);
   const nodeIds = nodes?.existing;
   const name = query.names?.map((each) => `=${each}`);

@@ -75,7 +75,7 @@ function printHostVolumes(items: readonly EngineVolume[], options: ListOptions):
   );
 }
 
-/** Version 0.2.0 printed the objects of the Docker API, or with a node flag those of the REST API. Both keep their fields. */
+/** The JSON output has the fields of the Docker API, or with a node flag those of the REST API. */
 async function printCopies(
   connection: Connection,
   inventory: Inventory,

@@ -76,16 +76,12 @@ async function warnAndConfirm(lines: readonly string[], { question, yes }: NodeD
   }
 }
 
-/** Returns undefined if the manager is too old to have volume records. */
 async function readNodeData(
   { client }: Connection,
   refs: readonly string[],
   { isPurge = false, isDrain = false }: NodeDeparture,
-): Promise<NodeData | undefined> {
+): Promise<NodeData> {
   const placements = await readPlacements(client, AbortSignal.timeout(WARNING_TIMEOUT_MS));
-  if (placements === undefined) {
-    return undefined;
-  }
   const bound = placements.items.filter(
     (copy) => isNodeLocal(copy) && copy.stale === undefined && boundServices(copy, !isPurge).length > 0,
   );

@@ -5,10 +5,9 @@ import type {
   VolumePlacementView,
   VolumeTransferView,
 } from '@skep/contract';
-import { SwarmError, defined } from '@skep/kernel';
+import { defined } from '@skep/kernel';
 import { isPromotable } from '@skep/reasons';
 
-import { ignoreMissingEndpoint } from '../../connection/errors.ts';
 import { note } from '../../terminal/output.ts';
 
 export type Placements = ResponseOf<'listVolumePlacements'>;
@@ -16,18 +15,9 @@ export type Placements = ResponseOf<'listVolumePlacements'>;
 /** Bounds the delay that a warning adds to its command. */
 export const WARNING_TIMEOUT_MS = 5000;
 
-/** Returns all volume records, or undefined if the manager is too old to have them. */
-export async function readPlacements(client: Client, signal?: AbortSignal): Promise<Placements | undefined> {
-  return client.call('listVolumePlacements', defined({ signal })).catch(ignoreMissingEndpoint);
-}
-
-/** @throws SwarmError `unimplemented` when the manager is too old to have volume records. */
-export async function requirePlacements(client: Client): Promise<Placements> {
-  const placements = await readPlacements(client);
-  if (placements === undefined) {
-    throw new SwarmError('unimplemented', 'this command requires managers of version 0.3.0 or later');
-  }
-  return placements;
+/** Returns all volume records. */
+export function readPlacements(client: Client, signal?: AbortSignal): Promise<Placements> {
+  return client.call('listVolumePlacements', defined({ signal }));
 }
 
 /**

@@ -24,13 +24,7 @@ import {
 } from './backup-jobs.ts';
 import { resolveNodes } from './copies.ts';
 import { followTransfers } from './follow.ts';
-import {
-  boundServices,
-  copyTitle,
-  promotableNodes,
-  requirePlacements,
-  type Placements,
-} from './placements.ts';
+import { boundServices, copyTitle, promotableNodes, readPlacements, type Placements } from './placements.ts';
 
 type Plan = ResponseOf<'recoverVolumes'>;
 type Backups = ResponseOf<'listBackups'>['items'];
@@ -65,7 +59,7 @@ export function registerRecover(program: Command): void {
       if (options.finish === true && node !== undefined) {
         throw new SwarmError('invalid_argument', '--finish applies to the whole cluster; do not name a node');
       }
-      const placements = await requirePlacements(connection.client);
+      const placements = await readPlacements(connection.client);
       await (options.finish === true
         ? finish(connection.client, placements, options)
         : recover(connection, placements, node, options));

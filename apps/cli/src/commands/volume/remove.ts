@@ -73,7 +73,7 @@ async function removeFromCluster(
   const isImplicit = options.node === undefined && inventory.localNodeId !== undefined;
   const isLocal = copy.nodeId === inventory.localNodeId;
   if (risks.length > 0 && isImplicit && !isLocal && !isInteractive()) {
-    // In 0.2.0 this command acted on this host only. A script written for it must not delete data on other nodes.
+    // A script that names no node must not delete data on other nodes.
     note(`${copyTitle(copy)} was not removed; to remove it, add --node ${copy.node}`);
     await removeFromEngine(connection, name, options);
     return;
@@ -119,7 +119,7 @@ function checkAbsent({ missing }: Inventory, name: string, { node, force }: Remo
   }
 }
 
-/** `isOnThisHost` selects the engine of this host, which keeps the errors and exit codes of earlier versions. */
+/** `isOnThisHost` selects the engine of this host, which has the errors and exit codes of `docker volume rm`. */
 async function remove(
   connection: Connection,
   copy: Copy,
@@ -155,7 +155,7 @@ function chooseCopy(
     .join(', ');
   const local = all.find(({ nodeId, type }) => nodeId === localNodeId && type === 'volume');
   if (local !== undefined && node === undefined && !isInteractive()) {
-    // Scripts written for 0.2.0 expect the local volume.
+    // A script that names no node expects the local volume, as with `docker volume rm`.
     noteWarnings([`${name} has several copies (${nodes}); removing the one on this host`]);
     return local;
   }

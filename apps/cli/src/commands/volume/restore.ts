@@ -1,13 +1,11 @@
-import type { BodyOf, Client } from '@skep/contract';
-import { defined, formatBytes } from '@skep/kernel';
+import type { BodyOf } from '@skep/contract';
+import { defined } from '@skep/kernel';
 
-import { isMissingEndpoint } from '../../connection/errors.ts';
-import { note, noteWarnings, print } from '../../terminal/output.ts';
+import { note, noteWarnings } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import type { Command } from '../command.ts';
 import { addPassphraseOption, readPassphraseFile, type PassphraseFlag } from './backup-jobs.ts';
 import { followTransfers } from './follow.ts';
-import { requirePlacements } from './placements.ts';
 
 interface RestoreOptions extends WaitFlags, PassphraseFlag {
   readonly from?: string;
@@ -44,25 +42,9 @@ export function registerVolumeRestore(parent: Command, verb: string, examples: r
         toVolume: options.as,
         passphrase: readPassphraseFile(options),
       });
-      const replace = options.replace === true;
-      const started = await client
-        .call('startVolumeRestore', {
-          body: defined({ ...body, replace: options.replace, only: options.only }),
-        })
-        .catch(async (error: unknown) => {
-          if (!isMissingEndpoint(error)) {
-            throw error;
-          }
-          if (replace || options.detach === true) {
-            await requirePlacements(client);
-            throw error;
-          }
-          return undefined;
-        });
-      if (started === undefined) {
-        await restoreOnOlderManager(client, body, options);
-        return;
-      }
+      const started = await client.call('startVolumeRestore', {
+        body: defined({ ...body, replace: options.replace, only: options.only }),
+      });
       const others = started.item.volumes.filter((each) => each !== (options.as ?? volume));
       if (others.length > 0) {
         note(
@@ -72,23 +54,4 @@ export function registerVolumeRestore(parent: Command, verb: string, examples: r
       noteWarnings(started.warnings);
       await followTransfers(connection, [started.item], options);
     });
-}
-
-/** Uses the endpoint of 0.2.0. A newer manager reports a missing volume or backup through it in the same way. */
-async function restoreOnOlderManager(
-  client: Client,
-  body: BodyOf<'restoreVolume'>,
-  { quiet }: WaitFlags,
-): Promise<void> {
-  for (;;) {
-    const state = await client.call('restoreVolume', { body });
-    const size = formatBytes(state.sizeBytes);
-    if (state.isDone) {
-      print(`Volume ${state.volume} was restored from ${state.backup} to ${state.node} (${size}).`);
-      return;
-    }
-    if (quiet !== true) {
-      note(`${size} restored`);
-    }
-  }
 }

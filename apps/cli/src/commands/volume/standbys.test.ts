@@ -63,10 +63,6 @@ describe('volume standbys', () => {
     expect([exitCode, stdout]).toEqual([exit, '']);
     expect(stderr).toMatch(message);
   });
-
-  test('names the version that an older manager lacks', async () => {
-    expect((await (await fakeManager({})).swarm('volume standbys')).stderr).toContain('0.4.0');
-  });
 });
 
 describe('volume promote', () => {

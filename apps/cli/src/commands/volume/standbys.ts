@@ -3,7 +3,6 @@ import { SwarmError, defined, formatBytes, formatDurationMs, isSwarmError } from
 import { STANDBYS_LABEL } from '@skep/model/replication';
 import { formatStateTime } from '@skep/reasons';
 
-import { ignoreMissingEndpoint } from '../../connection/errors.ts';
 import { languageHeader } from '../../terminal/locale.ts';
 import {
   ago,
@@ -18,7 +17,7 @@ import { confirmOnTerminal, isInteractive } from '../../terminal/prompts.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import type { Command } from '../command.ts';
 import { followTransfers, transferTitle } from './follow.ts';
-import { requirePlacements } from './placements.ts';
+import { readPlacements } from './placements.ts';
 
 const HEADER = ['VOLUMES', 'SERVICES', 'PRIMARY', 'SIZE', 'FAILOVER', 'STANDBY', 'STATE', 'LAG'];
 const ENABLE_HINT = `To replicate the volumes of a service: swarm service update --label-add ${STANDBYS_LABEL}=1 SERVICE`;
@@ -73,20 +72,15 @@ export function registerVolumeStandbys(volume: Command): void {
     });
 }
 
-/** @throws SwarmError `not_found` for an unknown volume, `unimplemented` for a manager without volume sets. */
+/** @throws SwarmError `not_found` for an unknown volume. */
 async function listSets(client: Client, name: string | undefined): Promise<readonly VolumeSetView[]> {
   const query = name === undefined ? {} : { volume: [name] };
-  const page = await client
-    .call('listVolumeSets', { query, headers: languageHeader() })
-    .catch(ignoreMissingEndpoint);
-  if (name !== undefined && (page?.items.length ?? 0) === 0) {
-    const { items } = await requirePlacements(client);
+  const page = await client.call('listVolumeSets', { query, headers: languageHeader() });
+  if (name !== undefined && page.items.length === 0) {
+    const { items } = await readPlacements(client);
     if (!items.some((copy) => copy.name === name)) {
       throw new SwarmError('not_found', `volume ${name} not found`);
     }
-  }
-  if (page === undefined) {
-    throw new SwarmError('unimplemented', 'this command requires managers of version 0.4.0 or later');
   }
   return page.items;
 }

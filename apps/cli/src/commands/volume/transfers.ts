@@ -7,7 +7,7 @@ import { ago, noteWarnings, print, printList, shortId, type ListOptions } from '
 import type { WaitFlags } from '../../wait/flags.ts';
 import type { Command } from '../command.ts';
 import { followTransfers, transferNoun, transferTitle, waitForTransfers, waitForServices } from './follow.ts';
-import { boundServices, copyTitle, requirePlacements } from './placements.ts';
+import { boundServices, copyTitle } from './placements.ts';
 
 interface MoveOptions extends WaitFlags {
   readonly to?: string;
@@ -34,7 +34,6 @@ export function registerVolumeMove(volume: Command): void {
     .waitOptions('for the volume to move and its services to start')
     .handle<MoveOptions>(async ({ connection, options, args }) => {
       const { to, from, replace } = options;
-      await requirePlacements(connection.client);
       const body = defined<BodyOf<'moveVolume'>>({ volume: args[0] ?? '', to, from, replace });
       const { item, warnings } = await connection.client.call('moveVolume', { body });
       noteWarnings(warnings);
@@ -54,7 +53,6 @@ export function registerVolumeMove(volume: Command): void {
     .waitOptions('for the services to start')
     .handle<UseOptions>(async ({ connection, options, args }) => {
       const { node, service, slot, empty } = options;
-      await requirePlacements(connection.client);
       const body = defined<BodyOf<'useVolume'>>({
         volume: args[0] ?? '',
         node,
@@ -111,7 +109,6 @@ export function registerVolumeTransfers(volume: Command): void {
 }
 
 async function listTransfers(client: Client): Promise<readonly VolumeTransferView[]> {
-  await requirePlacements(client);
   return (await client.call('listVolumeTransfers', {})).items;
 }
 

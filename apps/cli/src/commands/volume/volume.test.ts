@@ -349,16 +349,4 @@ describe('backups and recovery', () => {
     });
     expect((await swarm('backup check')).exitCode).toBe(exitCode);
   });
-
-  test('falls back to the endpoints of an older manager', async () => {
-    const restored = { isDone: true, backup: 'b1', node: 'h2', volume: 'data', sizeBytes: 1 };
-    const { swarm } = await fakeManager({
-      'POST /cluster/backups': { item: backup },
-      'POST /cluster/backups/restore-volume': restored,
-    });
-    expect((await swarm('backup run')).stdout).toContain('Created and verified backup b1');
-    expect((await swarm('volume restore h2/data')).stdout).toContain('restored from b1 to h2');
-    expect((await swarm('volume restore data --replace')).exitCode).toBe(10);
-    expect((await swarm('volume move data')).exitCode).toBe(10);
-  });
 });

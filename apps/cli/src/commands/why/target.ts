@@ -1,10 +1,10 @@
 import type { Client, ExplainView, FindingView, ServiceView } from '@skep/contract';
-import { SwarmError, isSwarmError } from '@skep/kernel';
+import { SwarmError } from '@skep/kernel';
 import { ObjectName, hostMatches } from '@skep/model';
 import { overlayNodeIds } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
-import { ignoreNotFound, isMissingEndpoint } from '../../connection/errors.ts';
+import { ignoreDenied, ignoreNotFound } from '../../connection/errors.ts';
 import type { FindingFilter } from '../../connection/findings.ts';
 import { qualify } from '../../connection/project.ts';
 import { languageHeader } from '../../terminal/locale.ts';
@@ -152,14 +152,7 @@ async function otherTarget(
   return objects.flat().some((object) => object.name === name) ? target : undefined;
 }
 
-/** Returns no items if the manager is too old for the list, or the user may not read it. */
+/** Returns no items if the user may not read the list. */
 async function itemsOf<T>(page: Promise<{ readonly items: readonly T[] }>): Promise<readonly T[]> {
-  try {
-    return (await page).items;
-  } catch (error) {
-    if (isMissingEndpoint(error) || isSwarmError(error, 'permission_denied')) {
-      return [];
-    }
-    throw error;
-  }
+  return (await page.catch(ignoreDenied))?.items ?? [];
 }

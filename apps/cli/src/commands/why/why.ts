@@ -47,7 +47,7 @@ export function registerWhy(program: Command): void {
       const reader = terminalReader(nowMs);
       const health = await readFindings(connection.client);
       const context = { connection, reader, gaps: gapsOf(health, reader) };
-      const target = await findTarget(connection, name, health?.items ?? []);
+      const target = await findTarget(connection, name, health.items);
       const build = target.services === undefined ? objectReport : stackReport;
       const report = await build(target, await findingsOf(target, context), context);
       if (options.format === 'text') {
@@ -58,10 +58,7 @@ export function registerWhy(program: Command): void {
     });
 }
 
-function gapsOf(health: Health | undefined, { texts }: Reader): string[] {
-  if (health === undefined) {
-    return [texts.problems['unchecked.version']];
-  }
+function gapsOf(health: Health, { texts }: Reader): string[] {
   return health.isFrozen
     ? [texts.labels.uncheckedQuorum]
     : health.items.filter(({ code }) => INCOMPLETE.has(code)).map(({ headline }) => headline);
@@ -72,7 +69,7 @@ async function findingsOf(
   { filter, check }: Target,
   { connection }: Context,
 ): Promise<readonly FindingView[]> {
-  const items = (filter && (await readFindings(connection.client, filter))?.items) ?? [];
+  const items = filter === undefined ? [] : (await readFindings(connection.client, filter)).items;
   return items.filter((each) => check === undefined || each.check === check);
 }
 
@@ -162,7 +159,7 @@ async function stackReport(
   return defined({ ...own, why, others: nonEmpty(others), services, findings });
 }
 
-/** Returns undefined without autoscaling, and if the manager is too old or has no leader. The diagnosis reports the latter. */
+/** Returns undefined without autoscaling, and if the manager has no leader. The diagnosis reports the latter. */
 async function autoscaleStatusOf(
   client: Client,
   { id, spec }: Service,
