@@ -1,16 +1,14 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 
-import { TinyS3 } from '@skep/controlplane/testing';
+import { FakeNode, TinyS3, nodeVolumes, treeOf } from '@skep/controlplane/testing';
 import { until } from '@skep/kernel/testing';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { Client, RequestOf } from '@skep/contract';
 import { openBackup } from '@skep/controlplane';
-import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { Database } from '../src/history/database.ts';
 import { FakeCluster } from './fake-cluster.ts';
@@ -132,35 +130,20 @@ test('backs up without history while the database is unavailable, and reports it
   await admin.call('checkBackup', { body: {} });
 });
 
-/** Serves volumes, keyed by `node/name`, as 0.2.0 agents do. */
-function stubVolumes(volumes: Map<string, Buffer>): void {
-  const { nodeId } = cluster.first;
-  const nameOf = (id: string): string => (id === nodeId ? 'manager-1' : 'manager-2');
-  cluster.first.volumes = {
-    ...cluster.first.volumes,
-    list: (id) =>
-      Promise.resolve(
-        [...volumes.keys()]
-          .filter((key) => key.startsWith(`${nameOf(id)}/`))
-          .map((key) => key.split('/')[1] ?? ''),
-      ),
-    save: (id, name) => Readable.from([volumes.get(`${nameOf(id)}/${name}`)]),
-  };
-}
-
-/** Gives the nodes the session level of 0.2.0. */
-function upgradeAgents(): void {
-  cluster.commit((tx) => {
-    for (const { id } of tx.list('node')) {
-      tx.patch('node', id, {
-        description: {
-          hostname: id,
-          platform: { architecture: 'x86_64', os: 'linux' },
-          resources: { nanoCpus: 1, memoryBytes: 1 },
-          engine: { version: '0.1.0', labels: { [SESSION_LEVEL_LABEL]: '4' } },
-        },
-      });
-    }
+/** Serves the volumes that the map has at the time, keyed by `node/name`. Each holds one file. */
+function stubVolumes(volumes: ReadonlyMap<string, Buffer>): void {
+  cluster.first.volumes = nodeVolumes({
+    view: (read) => cluster.first.view(read),
+    openOnNode: (id, open) => {
+      const node = new FakeNode();
+      for (const [key, file] of volumes) {
+        const [nodeName, name = ''] = key.split('/');
+        if (cluster.managers.find(({ nodeId }) => nodeId === id)?.name === nodeName) {
+          node.volumes.set(name, treeOf({ file }));
+        }
+      }
+      return node.streams.open(open);
+    },
   });
 }
 
@@ -181,8 +164,6 @@ test('retains the last copy of a lost volume until a user deletes it', async () 
   ]);
   stubVolumes(volumes);
   const body = { ...schedule(dir, 1), volumes: ['data'] };
-  await expect(admin.call('putBackupSchedule', { body })).rejects.toThrow(/require a newer version of Skep/);
-  upgradeAgents();
   const foreign = ['photos.zip', 'skep-another-20200101T000000Z.backup'];
   foreign.forEach((name) => {
     writeFileSync(join(dir, name), '');
@@ -216,10 +197,9 @@ test('retains the last copy of a lost volume until a user deletes it', async () 
 
 test('a check marks only the corrupt volume and lists that copy as damaged', async () => {
   stubVolumes(new Map(['a', 'b'].map((name) => [`manager-1/${name}`, Buffer.from(name)])));
-  upgradeAgents();
   await admin.call('putBackupSchedule', { body: { ...schedule(), volumes: 'all' } });
   await until('the first backup is there', async () => (await completedBackups()).length === 1);
-  const volumeFile = join(dir, readdirSync(dir).find((name) => name.includes('~manager-1~a~')) ?? '');
+  const volumeFile = join(dir, readdirSync(dir).find((name) => name.includes('~manager-1~volume~a.')) ?? '');
   const intact = readFileSync(volumeFile);
   writeFileSync(volumeFile, intact.subarray(0, -1));
   expect(await runJob({ type: 'check' })).toMatchObject({ state: 'failed', error: { code: 'data_loss' } });

@@ -202,24 +202,6 @@ test('a failure appears in the metrics and as one event', async () => {
   expect(history.match(/Failed to obtain a certificate for app.example.com/g)).toHaveLength(1);
 });
 
-test('a manager that ran an earlier version gets the certificates when it is upgraded', async () => {
-  const own = new FakeCluster(2);
-  const leader = await TestApiServer.start(own.first);
-  const proxy = { httpPort: 80, httpsPort: 443, trustedProxies: [], consoleDomain: 'skep.internal' };
-  const upgraded = own.managers.pop()!;
-  const stateOf = (manager: typeof upgraded) =>
-    manager.view((tx) => [tx.list('certificate')[0]?.bundle, certificateConfigOf(tx).internalCa]);
-  try {
-    own.commit((tx) => tx.patch('cluster', own.clusterId, { proxy }));
-    await until(() => stateOf(own.first)[0] !== undefined);
-    own.managers.push(upgraded);
-    own.commit((tx) => tx.patch('node', upgraded.nodeId, { manager: { level: 7 } as never }));
-    await expect.poll(() => stateOf(upgraded)).toEqual(stateOf(own.first));
-  } finally {
-    await leader.stop();
-  }
-});
-
 describe('the settings', () => {
   const update = (body: object) => client.call('updateCertificateSettings', { body });
   const api = (name: string, secret: Record<string, string>, testDomain = 'example.com') =>

@@ -11,14 +11,14 @@ import { TestApiServer } from './test-api-server.ts';
 const cluster = new FakeCluster(1);
 let server: TestApiServer;
 
-function setNode(level: number, conditions: NodeCondition[] = [], managerLevel = MANAGER_LEVEL): void {
+function setNode(conditions: NodeCondition[] = []): void {
   cluster.commit((tx) => {
     const node = tx.get('node', cluster.first.nodeId)!;
-    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(level) } };
+    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
     tx.update('node', {
       ...node,
       description: { ...node.description!, engine },
-      manager: { ...node.manager!, level: managerLevel },
+      manager: { ...node.manager!, level: MANAGER_LEVEL },
       status: { ...node.status, conditions },
     });
   });
@@ -26,7 +26,7 @@ function setNode(level: number, conditions: NodeCondition[] = [], managerLevel =
 
 beforeAll(async () => {
   server = await TestApiServer.start(cluster.first);
-  setNode(SESSION_LEVEL);
+  setNode();
   expect((await server.local().call('getProxy')).nodes).toMatchObject([{ state: 'idle' }]);
   const labels = {
     'skep.domain': 'a.test/shop',
@@ -53,13 +53,11 @@ test('a viewer lists the domains with their addresses and problems', async () =>
 });
 
 test('a node whose proxy cannot run is named, for the proxy and for each domain', async () => {
-  setNode(SESSION_LEVEL, [{ kind: 'proxyPortInUse', params: { ports: '80' }, sinceMs: 1 }]);
+  setNode([{ kind: 'proxyPortInUse', params: { ports: '80' }, sinceMs: 1 }]);
   const message = expect.stringContaining('manager-1 cannot serve domains on port 80') as string;
   expect((await server.local().call('getProxy')).nodes).toMatchObject([{ state: 'failed', message }]);
   expect((await server.local().call('listDomains', {})).items[1]?.problems).toMatchObject([{ message }]);
-  setNode(8);
-  expect((await server.local().call('getProxy')).nodes).toMatchObject([{ state: 'outdated' }]);
-  setNode(SESSION_LEVEL);
+  setNode();
 });
 
 test('only an administrator changes the settings', async () => {
@@ -165,16 +163,12 @@ test('route options need current managers, and their problems are reported', asy
     server.local().call('createService', {
       body: { name: 'notes', labels, task: { container: { image: 'nginx' } }, mode: { type: 'global' } },
     });
-  setNode(9, [], 7);
-  await expect(create()).rejects.toThrow('upgrade manager-1');
-  setNode(9);
   const { item } = await create();
   const { items } = await server.local().call('listDomains', { query: { service: 'notes' } });
   expect(items[0]?.url).toMatch(/\/Notes$/);
   expect(items[0]?.problems.map(({ code }) => code)).toEqual([
     'domain.authDown',
     'domain.maintenance',
-    'domain.closedOnNode',
     'domain.noTasks',
   ]);
   expect(items[1]?.problems[0]?.message).toContain(

@@ -415,10 +415,6 @@ export class FakeManager implements ControlPlane {
 
   /** Set by tests that have volumes. */
   volumes: NodeVolumes = {
-    save: () => {
-      throw new SwarmError('not_found', 'no such volume');
-    },
-    load: () => Promise.resolve(),
     open: () => {
       throw new SwarmError('unavailable', 'the fake cluster has no agents');
     },

@@ -5,7 +5,6 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { FakeStream } from './fake-stream.ts';
@@ -60,7 +59,7 @@ function streamOf(request: StreamRequest): FakeStream {
   return stream;
 }
 
-function addNode(id: string, { level = '6', state = 'ready' } = {}): void {
+function addNode(id: string, { state = 'ready' } = {}): void {
   cluster.commit((tx) =>
     tx.create('node', {
       id,
@@ -70,7 +69,7 @@ function addNode(id: string, { level = '6', state = 'ready' } = {}): void {
         hostname: id,
         platform: { architecture: 'x86_64', os: 'linux' },
         resources: { nanoCpus: 1, memoryBytes: 1 },
-        engine: { version: '0.2.0', labels: { [SESSION_LEVEL_LABEL]: level } },
+        engine: { version: '1' },
       },
     }),
   );
@@ -84,6 +83,12 @@ beforeEach(async () => {
   handlers = {};
   cluster.managers.forEach((manager) => {
     manager.streams = streamOf;
+  });
+  // Only the workers have an agent in these tests.
+  cluster.commit((tx) => {
+    cluster.managers.forEach(({ nodeId }) =>
+      tx.patch('node', nodeId, { status: { state: 'down', addr: '127.0.0.1' } }),
+    );
   });
   addNode('one');
   addNode('two');
@@ -111,7 +116,6 @@ afterEach(async () => {
 });
 
 test('any manager lists the containers of all nodes, and the missing nodes with a reason', async () => {
-  addNode('old', { level: '5' });
   addNode('off', { state: 'down' });
   const labels = {
     'com.docker.swarm.service.id': 's1',
@@ -141,10 +145,9 @@ test('any manager lists the containers of all nodes, and the missing nodes with 
   expect(all.items[2]).toMatchObject({ task: { id: 't1', serviceId: 's1', serviceName: 'web' } });
   expect(all.items[1]).not.toHaveProperty('task');
   expect(all.missing.map(({ node, code }) => [node, code])).toEqual([
-    ['manager-1', 'version'],
-    ['manager-2', 'version'],
+    ['manager-1', 'down'],
+    ['manager-2', 'down'],
     ['off', 'down'],
-    ['old', 'version'],
   ]);
   expect(requests.map(({ nodeId }) => nodeId).sort()).toEqual(['one', 'two']);
   const names = async (query: object): Promise<string[]> =>
@@ -217,8 +220,8 @@ test('copies a local-only image by digest and requires a source node for an ambi
   const other = { ...image, ...layers, id: 'sha256:bb', manifest: 'sha256:m2', tags: ['app:1'] };
   const nodeWithImages = (images: object[]) => (hostRequest: HostRequest) =>
     hostRequest.ask === 'images' ? images : { isDone: true, status: 'Pulled' };
-  addNode('three', { level: '7' });
-  addNode('four', { level: '7' });
+  addNode('three');
+  addNode('four');
   handlers = {
     one: nodeWithImages([built]),
     two: nodeWithImages([]),
@@ -229,15 +232,13 @@ test('copies a local-only image by digest and requires a source node for an ambi
   const body = { image: 'app:1', nodes: ['two', 'three'] };
   const { nodes } = await admin.call('pullImage', { body: { ...body, from: '*' } });
   expect(nodes).toMatchObject([
-    {
-      node: 'two',
-      error: { message: 'its Skep version is too old to pull images from other nodes; upgrade the node' },
-    },
+    { node: 'two', isDone: true },
     { node: 'three', isDone: true },
   ]);
   const pulls = () =>
     requests.flatMap(({ hostRequest }) => (hostRequest.ask === 'pullImage' ? [hostRequest] : []));
-  expect(pulls()).toEqual([{ ask: 'pullImage', image: 'app@sha256:m1', tag: 'app:1', logins: [] }]);
+  const pull = { ask: 'pullImage', image: 'app@sha256:m1', tag: 'app:1', logins: [] };
+  expect(pulls()).toEqual([pull, pull]);
   handlers['four'] = nodeWithImages([other]);
   await expect(admin.call('pullImage', { body: { ...body, from: '*' } })).rejects.toThrow(
     'app:1 refers to different images on different nodes: bb on four; aa on one. Select the source node with --from NODE',

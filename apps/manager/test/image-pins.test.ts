@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { Client } from '@skep/contract';
-import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
@@ -22,7 +21,7 @@ beforeEach(async () => {
 
 afterEach(() => server.stop());
 
-function addNode(id: string, level = 7): void {
+function addNode(id: string): void {
   cluster.commit((tx) =>
     tx.create('node', {
       id,
@@ -32,7 +31,7 @@ function addNode(id: string, level = 7): void {
         hostname: id,
         platform: { architecture: 'x86_64', os: 'linux' },
         resources: { nanoCpus: 1, memoryBytes: 1 },
-        engine: { version: '0.2.0', labels: { [SESSION_LEVEL_LABEL]: String(level) } },
+        engine: { version: '1' },
       },
     }),
   );
@@ -102,10 +101,4 @@ test('rejects an ambiguous tag unless the service already uses it', async () => 
     details: { reason: 'image.ambiguous' },
   });
   expect(manager.view((tx) => tx.count('service'))).toBe(1);
-});
-
-test('does not pin tags while an agent cannot pull by digest', async () => {
-  reportImage('builder', '1');
-  addNode('old', 6);
-  expect(await create('app')).toBe('app');
 });

@@ -230,33 +230,6 @@ describe('roles', () => {
     await until('the socket is closed', () => socket.closeCode === 4403);
     await fixture.bind('production', 'ada', 'viewer');
   });
-
-  test('are refused while a manager would ignore them', async () => {
-    const manager = {
-      raftId: 9,
-      addr: '10.0.0.9:2377',
-      level: 7,
-      reachability: 'reachable',
-      isLeader: false,
-    } as const;
-    const node = {
-      id: 'old',
-      spec: { name: 'old', role: 'manager', availability: 'active' },
-      status: { state: 'ready', addr: '' },
-      manager,
-    } as const;
-    fixture.cluster.commit((tx) => tx.create('node', node));
-    const requests = [
-      () => fixture.root().call('createProject', { body: { name: 'new' } }),
-      () => fixture.bind('staging', 'ada', 'admin'),
-      () => fixture.root().call('createUser', { body: { name: 'eve', role: 'none' } }),
-      () => tokenClient({ role: 'deployer', stack: 'shop' }),
-    ];
-    for (const request of requests) {
-      await expect(request()).rejects.toThrow('require a newer version of Skep on all managers: upgrade old');
-    }
-    fixture.cluster.commit((tx) => tx.remove('node', 'old'));
-  });
 });
 
 test('a token for one stack deploys it, and adds nothing from outside of it', async () => {

@@ -3,7 +3,6 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { FakeStream } from './fake-stream.ts';
@@ -29,7 +28,6 @@ beforeEach(async () => {
       return source;
     };
   }
-  setLevel('6');
   cluster.commit((tx) => {
     tx.create('task', {
       id: 't1',
@@ -52,21 +50,6 @@ afterEach(async () => {
   await follower.stop();
   await leader.stop();
 });
-
-function setLevel(level: string): void {
-  cluster.commit((tx) => {
-    for (const { nodeId, name } of cluster.managers) {
-      tx.patch('node', nodeId, {
-        description: {
-          hostname: name,
-          platform: {},
-          resources: { nanoCpus: 1, memoryBytes: 1 },
-          engine: { version: '0.2.0', labels: { [SESSION_LEVEL_LABEL]: level } },
-        },
-      });
-    }
-  });
-}
 
 async function open(
   server: TestApiServer,

@@ -305,22 +305,6 @@ describe('the cluster setting', () => {
     const { token } = await root.call('createSetupToken', {});
     expectPrompt(await post('/bootstrap/setup', { token, username: 'eve', password: PASSWORD }), 'enroll');
   });
-
-  test('and factors require current managers, but an old one does not lock users out', async () => {
-    const setLevel = (level: number) =>
-      cluster.commit((tx) =>
-        tx.patch('node', cluster.managers[1]!.nodeId, {
-          manager: { raftId: 2, isLeader: false, addr: '127.0.0.1:2378', reachability: 'reachable', level },
-        }),
-      );
-    setLevel(7);
-    await expect(setPolicy('all')).rejects.toThrow('upgrade manager-2');
-    await expect(startTotp()).rejects.toThrow('upgrade manager-2');
-    setLevel(8);
-    await setPolicy('all');
-    setLevel(7);
-    await enroll();
-  });
 });
 
 test('no later response, history record or log line has a secret or its stored form', async () => {

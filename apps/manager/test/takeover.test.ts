@@ -1,5 +1,4 @@
 import { LeadershipTakeover, type LeaderDuty } from '@skep/controlplane';
-import type { Upgrade } from '@skep/model';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
@@ -13,33 +12,13 @@ let ids = 0;
 /** The follower duties that each application has registered. They run only if a test starts them. */
 const followerDuties = new Map<FakeManager, LeaderDuty[]>();
 
-const newId = (): string => `upgrade-test-${String((ids += 1))}`;
+const newId = (): string => `takeover-test-${String((ids += 1))}`;
 
 const byId = (a: FakeManager, b: FakeManager): number => (a.nodeId < b.nodeId ? -1 : 1);
 
 /** Returns the followers in the order in which they request leadership. */
 const followers = (): readonly FakeManager[] =>
   cluster.managers.filter((manager) => manager !== cluster.leader).sort(byId);
-
-/** Sets the manager level in the leader's node object. */
-function setLeaderLevel(level: number | undefined): void {
-  const { nodeId, raftId } = cluster.leader!;
-  const status = { raftId, addr: '', reachability: 'reachable', isLeader: true } as const;
-  cluster.commit((tx) =>
-    tx.patch('node', nodeId, { manager: level === undefined ? status : { ...status, level } }),
-  );
-}
-
-function setUpgradeState(state: Upgrade['state']): void {
-  cluster.commit((tx) => {
-    tx.list('upgrade').forEach(({ id }) => {
-      tx.remove('upgrade', id);
-    });
-    const times = { startedAtMs: 0, monitorMs: 0, timeoutMs: 60_000 };
-    const content = { packages: [], nodes: [], leftOut: [], parallel: 1, decisions: 1, run: 'r' };
-    tx.create('upgrade', { id: newId(), state, ...times, ...content });
-  });
-}
 
 /** Runs the given number of reconcile passes on both followers and returns the leader. */
 async function leaderAfter(passes: number): Promise<FakeManager | undefined> {
@@ -76,36 +55,7 @@ afterAll(async () => {
   await Promise.all(servers.map((edge) => edge.stop()));
 });
 
-test('takes leadership only from a leader that is too old to drive a running upgrade', async () => {
-  const first = cluster.leader;
-  setLeaderLevel(undefined);
-  expect(await leaderAfter(9)).toBe(first);
-  setUpgradeState('paused');
-  expect(await leaderAfter(9)).toBe(first);
-  setUpgradeState('running');
-  // The leader may have just been elected.
-  expect(await leaderAfter(1)).toBe(first);
-  const next = followers()[0];
-  expect(await leaderAfter(2)).toBe(next);
-  setLeaderLevel(2);
-  expect(await leaderAfter(9)).toBe(next);
-});
-
-test('a leader without a level is replaced only after a grace period, whichever manager it is', async () => {
-  setUpgradeState('running');
-  for (const manager of cluster.managers) {
-    cluster.elect(manager);
-    setLeaderLevel(undefined);
-  }
-  for (const manager of cluster.managers) {
-    cluster.elect(manager);
-    const next = followers()[0];
-    expect(await leaderAfter(2)).toBe(next);
-  }
-});
-
 test('takes leadership once more nodes are stranded at this manager than the leader has', async () => {
-  setUpgradeState('paused');
   const first = cluster.leader;
   const next = followers()[1]!;
   const ready = next.view((tx) => tx.list('node')).map(({ id }) => id);
@@ -124,9 +74,8 @@ test('takes leadership once more nodes are stranded at this manager than the lea
 });
 
 test('the application runs the takeover as a follower duty', async () => {
-  setUpgradeState('running');
-  setLeaderLevel(undefined);
   const next = followers()[0]!;
+  vi.spyOn(next, 'recentContacts').mockReturnValue(next.view((tx) => tx.list('node')).map(({ id }) => id));
   followerDuties.get(next)?.forEach((duty) => duty.start());
   await vi.waitUntil(() => cluster.leader === next, { timeout: 20_000 });
   expect(cluster.leader).toBe(next);

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Client } from '@skep/contract';
 import type { StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, type ServiceSpec } from '@skep/model';
+import type { ServiceSpec } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { FakeStream } from './fake-stream.ts';
@@ -43,7 +43,7 @@ beforeEach(async () => {
   respond = () => ({ paths: [] });
   cluster.commit((tx) => {
     tx.patch('cluster', tx.cluster()!.id, { volumeFailover: false });
-    for (const [id, level] of Object.entries({ old: '8', one: '9' })) {
+    for (const id of ['old', 'one']) {
       tx.create('node', {
         id,
         spec: { name: id, role: 'worker', availability: 'active' },
@@ -52,7 +52,7 @@ beforeEach(async () => {
           hostname: id,
           platform: { architecture: 'x86_64', os: 'linux' },
           resources: { nanoCpus: 1, memoryBytes: 1 },
-          engine: { version: '0.2.0', labels: { [SESSION_LEVEL_LABEL]: level } },
+          engine: { version: '1' },
         },
       });
     }

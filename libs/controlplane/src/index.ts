@@ -11,7 +11,7 @@ export type {
 } from './cluster/broker/channel-messages.ts';
 export { hasLogs } from './cluster/broker/follow-logs.ts';
 export { HostClient } from './cluster/broker/host-client.ts';
-export { assertVolumeBackupsSupported, type NodeVolumes } from './cluster/broker/node-volumes.ts';
+export type { NodeVolumes } from './cluster/broker/node-volumes.ts';
 export { findRetainedLogs } from './cluster/broker/retained-logs.ts';
 export type {
   RetainedLogsResult,

@@ -113,13 +113,6 @@ test('uploads and removes a certificate, and changes the proxy settings', async 
   await page.getByLabel('Always prefer HTTP/2').check();
   await page.getByLabel('Trusted proxies').fill('192.0.2.1');
   await page.keyboard.press('Enter');
-  await expect(page.getByRole('dialog')).toContainText('upgrade manager-1');
-  const { id, description } = manager.world.node('manager-1');
-  const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-  manager.world.changeInBatches(
-    (tx) => void tx.patch('node', id, { description: { ...description!, engine } }),
-  );
-  await page.getByRole('button', { name: 'Save' }).click();
   await expect(page.getByText('192.0.2.1/32')).toBeVisible();
   expect((await manager.admin.call('getProxy', {})).settings).toMatchObject({
     httpPort: 80,

@@ -2,8 +2,6 @@ import { execFileSync } from 'node:child_process';
 
 import { afterEach, expect, test, vi } from 'vitest';
 
-import { SwarmError } from '@skep/kernel';
-
 import { createProgram } from '../../program.ts';
 import { fakeManager } from '../../testing/fake-manager.ts';
 import { renderCompletion } from '../completion.ts';

@@ -49,8 +49,3 @@ function pipeOf(stream: AgentStream): BytePipe {
     },
   };
 }
-
-/** Every supported node can back up volumes. */
-export function assertVolumeBackupsSupported(): void {
-  // Nothing to check.
-}
