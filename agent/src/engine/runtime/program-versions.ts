@@ -1,3 +1,5 @@
+import { isVersionAtLeast } from '@skep/io/program-version';
+
 export interface InstalledProgram {
   readonly path: string;
   /** The output of `--version`. Empty if the program cannot run. */
@@ -50,18 +52,7 @@ export function versionText({ versionOutput }: InstalledProgram): string {
 
 /** Whether a program has at least this version. Undefined if its version is unknown. */
 export function isAtLeast(program: InstalledProgram, version: string): boolean | undefined {
-  const actual = /^(\d+)\.(\d+)(?:\.(\d+))?/.exec(versionText(program));
-  if (actual === null) {
-    return undefined;
-  }
-  const minimum = version.split('.').map(Number);
-  for (const index of [0, 1, 2]) {
-    const difference = Number(actual[index + 1] ?? 0) - (minimum[index] ?? 0);
-    if (difference !== 0) {
-      return difference > 0;
-    }
-  }
-  return true;
+  return isVersionAtLeast(versionText(program), version);
 }
 
 /** Whether conmon ends an unfinished log line with an empty record when the container exits. */

@@ -1,3 +1,5 @@
+import { isVersionAtLeast } from '@skep/io/program-version';
+
 import type { FastPathAttachment } from '../kernel/kernel-object.ts';
 import { FAST_PATH_PRIORITY } from '../state/naming.ts';
 import {
@@ -164,13 +166,11 @@ export interface KernelFeatures {
 
 /** Derives the features from the release that `uname -r` prints. */
 export function kernelFeatures(kernelRelease: string): KernelFeatures {
-  const [major = 0, minor = 0] = kernelRelease.split('.').map((part) => Number.parseInt(part, 10));
-  const isAtLeast = (minMajor: number, minMinor: number): boolean =>
-    major > minMajor || (major === minMajor && minor >= minMinor);
+  const isAtLeast = (minimum: string): boolean => isVersionAtLeast(kernelRelease, minimum) === true;
   return {
-    hasCoarseClock: isAtLeast(5, 11),
-    hasPeerStats: isAtLeast(6, 7),
-    hasTcx: isAtLeast(6, 6),
+    hasCoarseClock: isAtLeast('5.11'),
+    hasPeerStats: isAtLeast('6.7'),
+    hasTcx: isAtLeast('6.6'),
   };
 }
 

@@ -1,3 +1,4 @@
+import { isVersionAtLeast } from '@skep/io/program-version';
 import { SwarmError } from '@skep/kernel';
 
 import { runChild } from './child.ts';
@@ -22,12 +23,11 @@ export async function checkNftVersion(versionOutput?: string): Promise<boolean> 
   if (found === undefined) {
     return false;
   }
-  const isAtLeast = (version: string): boolean => found.localeCompare(version, 'en', { numeric: true }) >= 0;
-  if (!isAtLeast(OLDEST)) {
+  if (isVersionAtLeast(found, OLDEST) === false) {
     throw new SwarmError(
       'failed_precondition',
       `nft ${found} is too old for container networks: install nftables ${OLDEST} or later`,
     );
   }
-  return isAtLeast(NUMBERED_MAPS_SINCE);
+  return isVersionAtLeast(found, NUMBERED_MAPS_SINCE) === true;
 }

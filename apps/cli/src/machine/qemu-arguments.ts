@@ -1,3 +1,5 @@
+import { isVersionAtLeast } from '@skep/io/program-version';
+
 import type {
   Accelerator,
   ImageArchitecture,
@@ -52,8 +54,8 @@ const X86_64_V2 = 'qemu64,+cx16,+lahf-lm,+popcnt,+sse4.1,+sse4.2,+ssse3';
 
 /** WHPX supports `host` from QEMU 11.1.1 on. In earlier versions `max` fails as well. */
 function whpxModel(qemuVersion: string): string {
-  const version = /version (\d+\.\d+\.\d+)/.exec(qemuVersion)?.[1] ?? '0';
-  return version.localeCompare('11.1.1', 'en', { numeric: true }) >= 0 ? 'host' : X86_64_V2;
+  const version = /version (\d+\.\d+\.\d+)/.exec(qemuVersion)?.[1];
+  return isVersionAtLeast(version, '11.1.1') === true ? 'host' : X86_64_V2;
 }
 
 function cpuArguments(

@@ -1,3 +1,4 @@
+import compare from 'semver/functions/compare.js';
 import satisfies from 'semver/functions/satisfies.js';
 import validRange from 'semver/ranges/valid.js';
 
@@ -5,7 +6,8 @@ import { IMAGE_RANGE_LABEL, STACK_IMAGE_LABEL, taggedNameOf, type ServiceSpec } 
 
 /** A tag such as `v1.4.2-alpine`. */
 interface VersionTag {
-  readonly numbers: readonly number[];
+  /** Always three numbers without leading zeros, such as `1.4.0`. */
+  readonly semver: string;
   /** The tag without its numbers, such as `v#.#.#-alpine`. Only tags of one format are versions of the same image. */
   readonly format: string;
 }
@@ -17,19 +19,12 @@ function parseVersionTag(tag: string): VersionTag | undefined {
   return version === undefined
     ? undefined
     : {
-        numbers: version.split('.').map(Number),
+        semver: `${version}.0.0`.split('.', 3).map(Number).join('.'),
         format: `${prefix}${version.replace(/\d+/g, '#')}${suffix}`,
       };
 }
 
 const tagOf = (image: string): string => /[^:]*$/.exec(taggedNameOf(image) ?? '')?.[0] ?? '';
-
-const compareVersions = (a: VersionTag, b: VersionTag): number =>
-  a.numbers.map((number, index) => number - (b.numbers[index] ?? 0)).find((sign) => sign !== 0) ?? 0;
-
-function isInRange({ numbers: [major = 0, minor = 0, patch = 0] }: VersionTag, range: string): boolean {
-  return satisfies([major, minor, patch].join('.'), range);
-}
 
 /** Returns why an image cannot follow a range, with the remedy. */
 export function versionRangeProblem(image: string, range: string): string | undefined {
@@ -55,9 +50,9 @@ export function highestVersion(image: string, range: string, tags: readonly stri
       version !== undefined &&
       version.format === current?.format &&
       (best === undefined
-        ? compareVersions(version, current) >= 0
-        : compareVersions(version, best.version) > 0);
-    if (isCandidate && isInRange(version, range)) {
+        ? compare(version.semver, current.semver) >= 0
+        : compare(version.semver, best.version.semver) > 0);
+    if (isCandidate && satisfies(version.semver, range)) {
       best = { tag, version };
     }
   }

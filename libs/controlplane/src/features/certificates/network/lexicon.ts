@@ -1,3 +1,4 @@
+import { isVersionAtLeast } from '@skep/io/program-version';
 import { SwarmError, isRecord, tryParseJson } from '@skep/kernel';
 import type { ChallengeRecord, DnsProvider } from '@skep/model';
 import { DNS_APIS } from '@skep/model/dns-apis';
@@ -64,7 +65,7 @@ async function requireVersion(provider: DnsApi, { signal }: NetworkContext): Pro
     return;
   }
   const version = /\d+(\.\d+)+/.exec(await runDnsProgram(provider, ['--version'], { signal }))?.[0];
-  if (version !== undefined && version.localeCompare(since, 'en', { numeric: true }) < 0) {
+  if (version !== undefined && isVersionAtLeast(version, since) === false) {
     throw new DnsProgramError(
       `${DNS_APIS[provider.name].title} requires lexicon ${since} or later, but the leader has ${version}; on every manager, run "${PIPX_COMMAND}"`,
     );
