@@ -19,11 +19,10 @@ const FEATURES = {
     'volume moves': /^agent\/src\/volume\/sync\/sync-worker/,
   },
   manager: {
-    ACME: /^node_modules\/(acme-client|axios)\//,
     email: /^node_modules\/nodemailer\//,
     SOPS: /^node_modules\/age-encryption\//,
     'second factor': /^node_modules\/(@simplewebauthn|otpauth)\//,
-    SSO: /^node_modules\/(openid-client|oauth4webapi|jose)\//,
+    'SSO and ACME': /^node_modules\/(openid-client|oauth4webapi|jose)\//,
   },
 };
 /** Limits for the size of all loaded chunks and threads. */

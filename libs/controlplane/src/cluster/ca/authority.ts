@@ -22,6 +22,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
   type JsonGeneralName,
+  type Pkcs10CertificateRequestCreateParams,
 } from '@peculiar/x509';
 
 import { SwarmError, errorMessage, isFromFuture, sha256Hex } from '@skep/kernel';
@@ -88,12 +89,15 @@ export async function importPrivateKey(pem: string): Promise<webcrypto.CryptoKey
   return webcrypto.subtle.importKey('pkcs8', pkcs8, algorithm, false, ['sign']);
 }
 
-/** Creates a certificate signing request (CSR) for a node's P-256 key. */
-export async function createCsr(keyPem: string): Promise<string> {
+/** Creates a certificate signing request (CSR) for a P-256 key. By default, it is for a node. */
+export async function createCsr(
+  keyPem: string,
+  request: Pick<Pkcs10CertificateRequestCreateParams, 'name' | 'extensions'> = { name: 'CN=swarm-node' },
+): Promise<string> {
   const spki = createPublicKey(keyPem).export({ format: 'der', type: 'spki' });
   const publicKey = await webcrypto.subtle.importKey('spki', spki, KEY_ALGORITHM, true, ['verify']);
   const csr = await Pkcs10CertificateRequestGenerator.create({
-    name: 'CN=swarm-node',
+    ...request,
     keys: { publicKey, privateKey: await importPrivateKey(keyPem) },
     signingAlgorithm: SIGNING,
   });

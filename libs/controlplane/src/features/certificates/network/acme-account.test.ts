@@ -111,6 +111,19 @@ test('repeats a request whose nonce was rejected', async () => {
   expect(await account.createOrder('app.example.com')).toBe(`${origin}/order`);
 });
 
+test('gives up after six rejected nonces', async () => {
+  replies = Array.from({ length: 7 }, (): Reply => [400, problem('badNonce')]);
+  await expect(account.createOrder('app.example.com')).rejects.toMatchObject({
+    failure: { code: 'certificate.unavailable' },
+  });
+  expect(replies).toHaveLength(1);
+});
+
+test('rejects a response that is not an order', async () => {
+  replies = [[200, '<html>']];
+  await expect(account.readOrder(`${origin}/order`, 'http-01')).rejects.toThrow('invalid ACME order');
+});
+
 test('passes on the Retry-After of an order that is being processed', async () => {
   replies = [[200, { status: 'processing' }, { 'retry-after': '3' }]];
   expect(await account.readOrder(`${origin}/order`, 'http-01')).toEqual({

@@ -1,140 +1,138 @@
-import type { Authorization, Client, Order } from 'acme-client';
+import 'reflect-metadata';
 
-import { isRecord } from '@skep/kernel';
+import { createHash } from 'node:crypto';
+
+import { Pkcs10CertificateRequest, SubjectAlternativeNameExtension } from '@peculiar/x509';
+import { z } from 'zod';
+
 import type { ChallengeType } from '@skep/orchestrator';
 
+import { createCsr } from '../../../cluster/ca/authority.ts';
+import { thumbprintOf } from '../../../cluster/ca/keys.ts';
 import type { AcmeAccount, NetworkContext, OrderState } from '../certificate-ports.ts';
 import { IssuanceError } from '../issuance-error.ts';
-import { AcmeProblem, acmeAdapter, currentCall, type AcmeCall } from './acme-transport.ts';
+import { AcmeClient, locationOf } from './acme-client.ts';
+import { AcmeProblem, parseResponse } from './acme-transport.ts';
 import { renewalResourceOf } from './renewal-info.ts';
 
-type Challenge = Authorization['challenges'][number];
+const Problem = z.object({ detail: z.string().nullish() }).nullish();
+/** Some CAs send null for a field that does not apply yet. */
+const Order = z.object({
+  status: z.string(),
+  authorizations: z.array(z.string()).nullish(),
+  finalize: z.string().nullish(),
+  certificate: z.string().nullish(),
+  error: Problem,
+});
+type Order = z.infer<typeof Order>;
+const Challenge = z.object({
+  type: z.string(),
+  url: z.string(),
+  status: z.string(),
+  token: z.string().nullish(),
+  error: Problem,
+});
+const Authorization = z.object({ status: z.string(), challenges: z.array(Challenge).nullish() });
 
-/** The library is large, so only a leader that orders a certificate loads it. */
-async function loadLibrary() {
-  const { default: acme } = await import('acme-client');
-  acme.axios.defaults.adapter = acmeAdapter;
-  return acme;
+export async function openAccount(keyPem: string, context: NetworkContext): Promise<AcmeAccount> {
+  return new RemoteAccount(await AcmeClient.open(keyPem, context), thumbprintOf(keyPem), context);
 }
 
-/** Finds the account of a key and updates its contact, or registers one and accepts the CA's terms of service. */
-export async function openAccount(accountKey: string, context: NetworkContext): Promise<AcmeAccount> {
-  const { directoryUrl, email, externalAccount } = context.settings;
-  const acme = await loadLibrary();
-  const client = new acme.Client({
-    directoryUrl,
-    accountKey,
-    ...(externalAccount && {
-      externalAccountBinding: { kid: externalAccount.keyId, hmacKey: externalAccount.hmacKey },
-    }),
-  });
-  const contact = email === undefined ? [] : [`mailto:${email}`];
-  await currentCall.run({ ...context }, async () => {
-    try {
-      // A lookup does not count against the limit for new accounts, and uses no single-use binding.
-      await client.createAccount({ onlyReturnExisting: true, contact });
-    } catch (error) {
-      // Some CAs reject a lookup without the binding. A registration has it, and also returns an existing account.
-      const needsRegistration =
-        error instanceof AcmeProblem &&
-        (error.type === 'accountDoesNotExist' || (externalAccount !== undefined && error.isClientError));
-      if (!needsRegistration) {
-        throw error;
-      }
-      await client.createAccount({ termsOfServiceAgreed: true, contact });
-    }
-  });
-  return new LibraryAccount(client, context);
-}
-
-/** The library's methods take complete ACME objects, but read only the URL that they request. */
-class LibraryAccount implements AcmeAccount {
-  readonly #client: Client;
+class RemoteAccount implements AcmeAccount {
+  readonly #client: AcmeClient;
+  readonly #thumbprint: string;
   readonly #context: NetworkContext;
 
-  constructor(client: Client, context: NetworkContext) {
+  constructor(client: AcmeClient, thumbprint: string, context: NetworkContext) {
     this.#client = client;
+    this.#thumbprint = thumbprint;
     this.#context = context;
   }
 
-  createOrder(host: string, replacedPem?: string): Promise<string> {
-    return this.#call(async () => {
-      const replaces =
-        replacedPem === undefined ? undefined : (await renewalResourceOf(replacedPem, this.#context))?.id;
-      const request = { identifiers: [{ type: 'dns', value: host }], replaces };
-      try {
-        return (await this.#client.createOrder(request)).url;
-      } catch (error) {
-        // The certificate can be from another CA, or a lost order has replaced it. Some CAs report this with status 500.
-        if (
-          replaces !== undefined &&
-          error instanceof AcmeProblem &&
-          (error.isClientError || error.status === 500)
-        ) {
-          return this.createOrder(host);
-        }
-        throw error;
+  async createOrder(host: string, replacedPem?: string): Promise<string> {
+    const replaces =
+      replacedPem === undefined ? undefined : (await renewalResourceOf(replacedPem, this.#context))?.id;
+    const request = { identifiers: [{ type: 'dns', value: host }], replaces };
+    try {
+      return locationOf(await this.#client.post(this.#client.directory.newOrder, request), 'order');
+    } catch (error) {
+      // The certificate can be from another CA, or a lost order has replaced it. Some CAs report this with status 500.
+      if (
+        replaces !== undefined &&
+        error instanceof AcmeProblem &&
+        (error.isClientError || error.status === 500)
+      ) {
+        return this.createOrder(host);
       }
-    });
+      throw error;
+    }
   }
 
   readOrder(url: string, type: ChallengeType): Promise<OrderState> {
-    return this.#call((call) => this.#readOrder(url, type, call)).catch(loseOrderIfGone);
+    return this.#readOrder(url, type).catch(loseOrderIfGone);
   }
 
   async respond(url: string): Promise<void> {
-    await this.#call(() => this.#client.completeChallenge({ url } as Challenge));
+    await this.#client.post(url, {});
   }
 
-  async finalize(finalize: string, host: string, keyPem: string): Promise<void> {
-    const acme = await loadLibrary();
-    const [, csr] = await acme.crypto.createCsr({ altNames: [host] }, keyPem);
-    await this.#call(() => this.#client.finalizeOrder({ finalize } as Order, csr));
+  async finalize(url: string, host: string, keyPem: string): Promise<void> {
+    const extensions = [new SubjectAlternativeNameExtension([{ type: 'dns', value: host }])];
+    const csr = new Pkcs10CertificateRequest(await createCsr(keyPem, { extensions }));
+    await this.#client.post(url, { csr: csr.toString('base64url') });
   }
 
-  download(certificate: string): Promise<string> {
-    const order = { status: 'valid', certificate } as Order;
-    return this.#call(() => this.#client.getCertificate(order)).catch(loseOrderIfGone);
+  async download(url: string): Promise<string> {
+    return (await this.#client.post(url).catch(loseOrderIfGone)).text;
   }
 
-  #call<T>(work: (call: AcmeCall) => Promise<T>): Promise<T> {
-    const call = { ...this.#context };
-    return currentCall.run(call, work, call);
-  }
-
-  async #readOrder(url: string, type: ChallengeType, call: AcmeCall): Promise<OrderState> {
-    const order = await this.#client.getOrder({ url } as Order);
-    if (order.status === 'valid' && order.certificate !== undefined) {
+  async #readOrder(url: string, type: ChallengeType): Promise<OrderState> {
+    const response = await this.#client.post(url);
+    const order = parseResponse(Order, response, 'order');
+    if (order.status === 'valid' && typeof order.certificate === 'string') {
       return { status: 'valid', certificateUrl: order.certificate };
     }
-    if (order.status === 'ready') {
+    if (order.status === 'ready' && typeof order.finalize === 'string') {
       return { status: 'ready', finalizeUrl: order.finalize };
     }
     if (order.status === 'processing' || order.status === 'valid') {
-      return { status: 'processing', retryAfterMs: call.retryAfterMs };
+      return { status: 'processing', retryAfterMs: response.retryAfterMs };
     }
-    return this.#readAuthorization(order, type, call);
+    return this.#readAuthorization(order, type);
   }
 
   /** Returns the state of a pending or invalid order. An order for one name has one authorization. */
-  async #readAuthorization(order: Order, type: ChallengeType, call: AcmeCall): Promise<OrderState> {
-    const [authorization] = await this.#client.getAuthorizations(order);
-    const challenges = authorization?.challenges ?? [];
-    if (order.status === 'invalid' || !['pending', 'valid'].includes(authorization?.status ?? '')) {
-      const problem = [...challenges, order].map(({ error }) => error).find(isRecord);
-      const detail = problem?.['detail'];
-      return { status: 'invalid', detail: typeof detail === 'string' ? detail : 'the order has expired' };
+  async #readAuthorization(order: Order, type: ChallengeType): Promise<OrderState> {
+    const url = order.authorizations?.[0];
+    if (url === undefined) {
+      return invalidState([order]);
     }
-    if (authorization?.status === 'valid' || challenges.some(({ status }) => status !== 'pending')) {
-      return { status: 'processing', retryAfterMs: call.retryAfterMs, isValidating: true };
+    const response = await this.#client.post(url);
+    const authorization = parseResponse(Authorization, response, 'authorization');
+    const challenges = authorization.challenges ?? [];
+    if (order.status === 'invalid' || !['pending', 'valid'].includes(authorization.status)) {
+      return invalidState([...challenges, order]);
+    }
+    if (authorization.status === 'valid' || challenges.some(({ status }) => status !== 'pending')) {
+      return { status: 'processing', retryAfterMs: response.retryAfterMs, isValidating: true };
     }
     const challenge = challenges.find((each) => each.type === type);
-    if (challenge === undefined) {
+    if (typeof challenge?.token !== 'string') {
       return { status: 'invalid', detail: `it offers no ${type} challenge` };
     }
-    const value = await this.#client.getChallengeKeyAuthorization(challenge);
+    const keyAuthorization = `${challenge.token}.${this.#thumbprint}`;
+    const value =
+      type === 'dns-01'
+        ? createHash('sha256').update(keyAuthorization).digest('base64url')
+        : keyAuthorization;
     return { status: 'pending', challenge: { url: challenge.url, value } };
   }
+}
+
+/** Reports the first error that the CA gave. */
+function invalidState(resources: readonly Pick<Order, 'error'>[]): OrderState {
+  const detail = resources.map(({ error }) => error?.detail).find((each) => typeof each === 'string');
+  return { status: 'invalid', detail: detail ?? 'the order has expired' };
 }
 
 /** CAs delete old orders, and an order is not accessible to another account. */

@@ -1,4 +1,4 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import type { z } from 'zod';
 
 import { readBody, sendRequest } from '@skep/io/http';
 import { parseRetryAfter } from '@skep/io/retry-after';
@@ -13,6 +13,14 @@ const PROBLEM_PREFIX = 'urn:ietf:params:acme:error:';
 /** Problems that a retry can fix. `orderNotReady` occurs when the previous leader has just finalized the order. */
 const TRANSIENT_PROBLEMS: ReadonlySet<string> = new Set(['badNonce', 'orderNotReady', 'serverInternal']);
 
+export interface AcmeResponse {
+  readonly status: number;
+  readonly text: string;
+  readonly location: string | undefined;
+  readonly nonce: string | undefined;
+  readonly retryAfterMs: number | undefined;
+}
+
 /** An error response of the CA (RFC 8555, section 6.7). */
 export class AcmeProblem extends IssuanceError {
   readonly status: number;
@@ -20,8 +28,11 @@ export class AcmeProblem extends IssuanceError {
   readonly type: string;
   /** The CA objects to the request itself, so a different request may succeed at once. */
   readonly isClientError: boolean;
+  /** A nonce for the next attempt. */
+  readonly nonce: string | undefined;
 
-  constructor(status: number, body: unknown, retryAfterMs: number | undefined) {
+  constructor({ status, text, nonce, retryAfterMs }: AcmeResponse) {
+    const body = tryParseJson(text);
     const type = problemTypeOf(body);
     const isRateLimit = status === 429 || type === 'rateLimited';
     const isTransient = status >= 500 || type === '' || TRANSIENT_PROBLEMS.has(type);
@@ -38,6 +49,7 @@ export class AcmeProblem extends IssuanceError {
     });
     this.status = status;
     this.type = type;
+    this.nonce = nonce;
     this.isClientError = status < 500 && !isRateLimit;
   }
 }
@@ -47,64 +59,51 @@ function problemTypeOf(body: unknown): string {
   return typeof type === 'string' && type.startsWith(PROBLEM_PREFIX) ? type.slice(PROBLEM_PREFIX.length) : '';
 }
 
-/** The context of one call to the ACME library. */
-export interface AcmeCall extends NetworkContext {
-  /** The `Retry-After` of the latest response. */
-  retryAfterMs?: number | undefined;
-}
-
-/** Passes the context through the library, which has one HTTP client for the entire process. */
-export const currentCall: AsyncLocalStorage<AcmeCall> = new AsyncLocalStorage();
-
-interface AdapterRequest {
-  readonly url?: string | undefined;
-  readonly method?: string | undefined;
-  readonly data?: unknown;
-}
-
-interface AdapterResponse<C> {
-  readonly status: number;
-  readonly statusText: string;
-  readonly headers: Record<string, string>;
-  readonly data: string;
-  readonly config: C;
-}
-
-/**
- * The HTTP adapter for the ACME library. The library's own adapter has no timeout or cancellation, waits for
- * `Retry-After` in memory, and drops the type of an error. Errors of this adapter pass through the library unchanged.
- */
-export async function acmeAdapter<C extends AdapterRequest>(config: C): Promise<AdapterResponse<C>> {
-  const call = currentCall.getStore();
-  const url = new URL(config.url ?? '');
-  if (call === undefined || url.protocol !== 'https:') {
+/** Sends one request to the CA. @throws AcmeProblem for an error response. */
+export async function sendAcmeRequest(
+  address: string,
+  { settings, signal }: NetworkContext,
+  { method = 'GET', body }: { readonly method?: 'GET' | 'HEAD' | 'POST'; readonly body?: string } = {},
+): Promise<AcmeResponse> {
+  const url = new URL(address);
+  if (url.protocol !== 'https:') {
     throw new Error(`ACME requires HTTPS, but the CA named ${url.origin}`);
   }
   const timeout = AbortSignal.timeout(TIMEOUT_MS);
-  const body = typeof config.data === 'string' ? config.data : undefined;
   const failed = (error: unknown): never => {
     throw new Error(`${url.host}: ${timeout.aborted ? 'the request timed out after 30s' : detailOf(error)}`);
   };
-  const response = await sendRequest(url, {
-    method: config.method?.toUpperCase(),
+  const incoming = await sendRequest(url, {
+    method,
     headers: {
-      'user-agent': `skep/${VERSION} node-acme-client`,
+      'user-agent': `skep/${VERSION}`,
       ...(body === undefined ? {} : { 'content-type': 'application/jose+json' }),
     },
     body,
-    ca: call.settings.caPem,
-    signal: AbortSignal.any([call.signal, timeout]),
+    ca: settings.caPem,
+    signal: AbortSignal.any([signal, timeout]),
   }).catch(failed);
-  const data =
-    (await readBody(response, BODY_BYTES_MAX).catch(failed)) ?? failed('the response is too large');
-  const { statusCode: status = 0, headers } = response;
+  const { statusCode: status = 0, headers } = incoming;
   const delayMs = parseRetryAfter(headers['retry-after'], Date.now());
-  // A delay of zero must not replace the caller's own backoff.
-  call.retryAfterMs = delayMs === 0 ? undefined : delayMs;
-  // The library repeats a request with the new nonce.
-  if (status >= 300 && problemTypeOf(tryParseJson(data)) !== 'badNonce') {
-    throw new AcmeProblem(status, tryParseJson(data), call.retryAfterMs);
+  const response: AcmeResponse = {
+    status,
+    text: (await readBody(incoming, BODY_BYTES_MAX).catch(failed)) ?? failed('the response is too large'),
+    location: headers.location,
+    nonce: headers['replay-nonce']?.toString(),
+    // A delay of zero must not replace the caller's own backoff.
+    retryAfterMs: delayMs === 0 ? undefined : delayMs,
+  };
+  if (status >= 300) {
+    throw new AcmeProblem(response);
   }
-  const texts = Object.entries(headers).map(([name, value]) => [name, String(value)] as const);
-  return { status, statusText: '', headers: Object.fromEntries(texts), data, config };
+  return response;
+}
+
+/** Validates a JSON response. `resource` names it in the error message. */
+export function parseResponse<T>(schema: z.ZodType<T>, { text }: AcmeResponse, resource: string): T {
+  const parsed = schema.safeParse(tryParseJson(text));
+  if (!parsed.success) {
+    throw new Error(`the CA returned an invalid ACME ${resource}`);
+  }
+  return parsed.data;
 }

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { tryParseJson } from '@skep/kernel';
 
 import type { CertificateNetwork, NetworkContext } from '../certificate-ports.ts';
-import { acmeAdapter, currentCall, type AcmeCall } from './acme-transport.ts';
+import { sendAcmeRequest } from './acme-transport.ts';
 
 const Directory = z.object({ renewalInfo: z.string() });
 const Time = z.iso.datetime({ offset: true }).transform((text) => Date.parse(text));
@@ -18,12 +18,12 @@ export const renewalInfo: CertificateNetwork['renewalInfo'] = async (chainPem, c
   if (resource === undefined) {
     return undefined;
   }
-  const call: AcmeCall = { ...context };
-  const window = RenewalResponse.safeParse(await getJson(resource.url, call)).data?.suggestedWindow;
+  const { text, retryAfterMs } = await sendAcmeRequest(resource.url, context);
+  const window = RenewalResponse.safeParse(tryParseJson(text)).data?.suggestedWindow;
   if (window === undefined || window.end <= window.start) {
     throw new Error('the CA returned an invalid renewal window');
   }
-  return { startMs: window.start, endMs: window.end, retryAfterMs: call.retryAfterMs };
+  return { startMs: window.start, endMs: window.end, retryAfterMs };
 };
 
 /** Returns the ARI identifier and URL of a chain's first certificate, or undefined if the CA does not support ARI. */
@@ -31,7 +31,8 @@ export async function renewalResourceOf(
   chainPem: string,
   context: NetworkContext,
 ): Promise<{ readonly id: string; readonly url: string } | undefined> {
-  const directory = Directory.safeParse(await getJson(context.settings.directoryUrl, { ...context })).data;
+  const { text } = await sendAcmeRequest(context.settings.directoryUrl, context);
+  const directory = Directory.safeParse(tryParseJson(text)).data;
   if (directory === undefined) {
     return undefined;
   }
@@ -44,8 +45,4 @@ export async function renewalResourceOf(
   const serial = certificate.serialNumber.replace(/^[89a-f]/i, '00$&');
   const id = [keyId, serial].map((hex) => Buffer.from(hex, 'hex').toString('base64url')).join('.');
   return { id, url: `${directory.renewalInfo.replace(/\/$/, '')}/${id}` };
-}
-
-async function getJson(url: string, call: AcmeCall): Promise<unknown> {
-  return tryParseJson((await currentCall.run(call, () => acmeAdapter({ url }))).data);
 }
