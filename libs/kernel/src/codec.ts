@@ -1,7 +1,6 @@
-import { decode } from 'cborg';
+import { decode, encode } from 'cborg';
 
 import { SharingTokenizer } from './cbor-tokenizer.ts';
-import { CborWriter } from './cbor-writer.ts';
 import { SwarmError, errorMessage } from './errors.ts';
 
 /** Maximum nesting depth that {@link decodeCbor} accepts, as a guard against malicious frames. */
@@ -9,15 +8,13 @@ const DEPTH_MAX = 64;
 
 const OPTIONS = { rejectDuplicateMapKeys: true, allowUndefined: false, allowBigInt: true } as const;
 
-let writer: CborWriter | undefined;
-
 /**
  * Encodes a JSON-like value (plus `Uint8Array`) as canonical CBOR (RFC 8949 section 4.2). Equal values have equal
  * encodings, so nodes can compare and hash the bytes. `undefined` properties are omitted.
  */
 export function encodeCbor(value: unknown): Uint8Array {
-  writer ??= new CborWriter();
-  return writer.encode(value);
+  // The library returns a view of Node's buffer pool, which must not be stored or sent to another thread.
+  return new Uint8Array(encode(value, { ignoreUndefinedProperties: true }));
 }
 
 /**
