@@ -1,6 +1,6 @@
+import { createCipheriv, type KeyObject } from 'node:crypto';
 import { readSync } from 'node:fs';
 
-import type { GmacHasher } from '@skep/io/libc/gmac';
 import type { TreeEntry, TreeRecord } from '@skep/wire';
 
 import { seekData } from '../../engine/volume/disk/syscalls.ts';
@@ -11,6 +11,7 @@ const BLOCK_BYTES = 64 * 1024;
 /** Small enough to stay in the CPU cache between the read and the tag. */
 const READ_BYTES = 4 * BLOCK_BYTES;
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
+const NONCE = Buffer.alloc(12);
 
 /** Whether all of at most 64 KiB are zero. */
 export function isZero(bytes: Uint8Array): boolean {
@@ -31,15 +32,22 @@ interface FileDiff {
 }
 
 /**
- * Finds the blocks of a file that differ from a catalog. Their tags are AES-GMAC, several times faster than SHA-256. That
- * is safe because whoever writes the files sees neither the key nor a tag, and so cannot construct a collision.
+ * AES-128-GMAC with a zero nonce, a keyed hash that is several times faster than SHA-256. It is safe because whoever writes
+ * the files sees neither the key nor a tag, and so cannot construct a collision.
  */
+export function tagOf(block: Uint8Array, key: KeyObject): Buffer {
+  const cipher = createCipheriv('aes-128-gcm', key, NONCE).setAAD(block);
+  cipher.final();
+  return cipher.getAuthTag();
+}
+
+/** Finds the blocks of a file whose tags differ from a catalog. */
 export class BlockDiffer {
-  readonly #hasher: GmacHasher;
+  readonly #key: KeyObject;
   readonly #buffer = new Uint8Array(READ_BYTES);
 
-  constructor(hasher: GmacHasher) {
-    this.#hasher = hasher;
+  constructor(key: KeyObject) {
+    this.#key = key;
   }
 
   /** Reads exactly `entry.size` bytes, with zeros for those that were truncated meanwhile. Yields after each read. */
@@ -93,7 +101,7 @@ export class BlockDiffer {
     if (isZero(block)) {
       return false;
     }
-    const tag = this.#hasher.tag(block);
+    const tag = tagOf(block, this.#key);
     file.catalog?.addBlock(index, tag);
     emitHoles(file, index);
     if (file.base?.blockIndex !== index) {

@@ -1,10 +1,9 @@
-import { createHmac, randomUUID } from 'node:crypto';
+import { createHmac, createSecretKey, randomUUID } from 'node:crypto';
 import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { trackStreamedBytes } from '@skep/io/buffer-gc';
 import { errnoOf, isDiskFull } from '@skep/io/fs';
-import { GmacHasher } from '@skep/io/libc/gmac';
 import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { ConfinedWorker } from '@skep/oci/confined';
@@ -153,14 +152,14 @@ async function update(job: PassOptions, defer: Defer, output: RecordOutput | und
     rmSync(newPath, { force: true });
   });
   const catalog = closing(defer, new CatalogWriter(newPath));
-  const hasher = closing(defer, new GmacHasher(job.key));
+  const key = createSecretKey(job.key);
   chrootThread(job.root);
   const usage = new UsageCounter();
   if (output !== undefined && base.item === undefined && usage.advance(USAGE_SLICE_MS.first)) {
     output.add({ type: 'progress', totalBytes: usage.bytes });
   }
   const trustsSignatures = base.origin === origin;
-  await walk(new TreeDiffer(defined({ hasher, base, trustsSignatures, catalog, output })), output, usage);
+  await walk(new TreeDiffer(defined({ key, base, trustsSignatures, catalog, output })), output, usage);
   const digest = catalog.finish(origin);
   worker.leaveRoot();
   await worker.checkAborted();
@@ -180,27 +179,24 @@ async function capture(job: PassOptions & CloneOptions, defer: Defer): Promise<v
   defer(() => {
     closeSync(directoryFd);
   });
-  const hasher = closing(defer, new GmacHasher(job.key));
+  const key = createSecretKey(job.key);
   chrootThread(job.root);
   const output = new RecordOutput();
   const trustsSignatures = base.origin === origin;
-  await walk(
-    new TreeDiffer({ hasher, base, trustsSignatures, output, clones: { directoryFd, list } }),
-    output,
-  );
+  await walk(new TreeDiffer({ key, base, trustsSignatures, output, clones: { directoryFd, list } }), output);
   list.finish(origin);
   await sendEnd(output, '');
 }
 
 async function readClones(job: CloneOptions, defer: Defer): Promise<void> {
-  const hasher = closing(defer, new GmacHasher(job.key));
+  const key = createSecretKey(job.key);
   chrootThread(job.cloneDir);
   const list = closing(defer, new CatalogReader(CLONE_LIST));
   if (list.origin === '') {
     throw new SwarmError('data_loss', 'the list of reflinked files is missing or corrupt');
   }
   const output = new RecordOutput();
-  await drive(diffClones(list, new BlockDiffer(hasher), output), output);
+  await drive(diffClones(list, new BlockDiffer(key), output), output);
   await sendEnd(output, '');
 }
 

@@ -1,7 +1,7 @@
+import type { KeyObject } from 'node:crypto';
 import { closeSync, constants, openSync, readlinkSync, statfsSync } from 'node:fs';
 
 import { isErrno } from '@skep/io/fs';
-import type { GmacHasher } from '@skep/io/libc/gmac';
 import type { TreeEntry, TreeRecord } from '@skep/wire';
 import { encodeTreeEntry } from '@skep/wire/tree-codec';
 
@@ -44,7 +44,7 @@ const BLANK_ENTRY: TreeEntry = {
 };
 
 interface DiffOptions {
-  readonly hasher: GmacHasher;
+  readonly key: KeyObject;
   readonly base: CatalogReader;
   /** The base was written for this directory and key since the last boot, so its signatures are comparable. */
   readonly trustsSignatures: boolean;
@@ -124,7 +124,7 @@ export class TreeDiffer {
   constructor(options: DiffOptions) {
     this.#options = options;
     this.#base = options.base;
-    this.#blocks = new BlockDiffer(options.hasher);
+    this.#blocks = new BlockDiffer(options.key);
     this.#isShared = options.output !== undefined;
   }
 
