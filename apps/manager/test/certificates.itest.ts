@@ -196,7 +196,7 @@ describe('HTTP-01', () => {
     expect([isOvertaken, acme.orderCount]).toEqual([false, orders + 1]);
   });
 
-  test('leaves the internal CA working, although the ACME library has its own copy of the X.509 library', async () => {
+  test('leaves the internal CA working', async () => {
     const { chainPem } = await valid(await deploy('private', 'app.internal'));
     const root = new X509Certificate((await client.call('getCertificateAuthority', {})).certificatePem);
     expect(new X509Certificate(chainPem!).verify(root.publicKey)).toBe(true);

@@ -1,13 +1,15 @@
 import { readSync } from 'node:fs';
 import { Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
 
-import { trackCopiedBytes } from '@skep/io/buffer-gc';
-import { gunzip } from '@skep/io/libc/gunzip';
+import { trackCopiedBytes, trackStreamedBytes } from '@skep/io/buffer-gc';
 
 import { detectCompression } from '../../core/media-types.ts';
 import { decompress, peek } from './decompress.ts';
 
 const READ_BYTES = 256 * 1024;
+/** Each chunk is a round trip to the thread pool. With 256 KiB, a pull takes about 20% more CPU time. */
+const GUNZIP_BYTES = 1024 * 1024;
 const MAGIC_BYTES = 4;
 
 /**
@@ -45,6 +47,30 @@ export async function* uncompressedChunks(archive: AsyncIterator<Buffer>): Async
       yield* readStreamChunks(
         decompress(Readable.from(readStreamChunks(copies(chunks)), { highWaterMark: 1 }), 'zstd'),
       );
+  }
+}
+
+async function* gunzip(chunks: Chunks): AsyncGenerator<Buffer> {
+  // The iterator reports errors, except those of the source after the reader has stopped.
+  const output = createGunzip({ chunkSize: GUNZIP_BYTES }).on('error', () => undefined);
+  const feed = async (): Promise<void> => {
+    let fedBytes = 0;
+    for await (const chunk of chunks) {
+      fedBytes += chunk.length;
+      // The next chunk overwrites this one.
+      await new Promise((resolve) => output.write(chunk, resolve));
+      // zlib ends the output at padding after the last member.
+      if (output.destroyed || output.bytesWritten < fedBytes) {
+        break;
+      }
+    }
+    output.end();
+  };
+  feed().catch((error: unknown) => output.destroy(error as Error));
+  for await (const chunk of output as AsyncIterable<Buffer>) {
+    // The iterator may have copied the chunk once.
+    trackStreamedBytes(2 * chunk.length);
+    yield chunk;
   }
 }
 
