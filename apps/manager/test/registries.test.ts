@@ -59,7 +59,7 @@ test('an update without credentials keeps those of the service', async () => {
   await admin.call('putService', { params: { service: 'web' }, body: { ...WEB, registryLogin } });
   expect(cluster.first.view((tx) => tx.list('login'))).toMatchObject([{ credentials: registryLogin }]);
   expect(cluster.first.historyAfter(0).map(({ record }) => record)).toContainEqual(
-    expect.objectContaining({ action: 'service.update', detail: 'with a registry login: labels' }),
+    expect.objectContaining({ action: 'service.update', detail: 'with registry credentials: labels' }),
   );
 });
 

@@ -169,7 +169,7 @@ test('container exec requires host.privileges, is resumable and is audited', asy
     { kind: 'host', open: { shell: { resume: { id: 's1', seen: 4 } } } },
   ]);
   expect(auditOfExecs('container.exec')).toMatchObject([
-    { target: { kind: 'container', name: 'db' }, detail: 'on manager-1: the program psql' },
+    { target: { kind: 'container', name: 'db' }, detail: 'on manager-1: command psql' },
   ]);
   cluster.commit((tx) => tx.patch('cluster', cluster.clusterId, { deployerRights: [] }));
   expect(await second.frame('err')).toMatchObject({ code: 'permission_denied' });
@@ -190,7 +190,7 @@ test('audits a command with a malformed or very long program name', async () => 
     await open(follower, bearer, { keep: false, cmd: [program] });
   }
   expect(auditOfExecs()).toMatchObject([
-    { detail: 'the program /bin/\ufffd/../sh' },
-    { detail: expect.stringMatching(/^the program \/\.\/.{253}$/) },
+    { detail: 'command /bin/\ufffd/../sh' },
+    { detail: expect.stringMatching(/^command \/\.\/.{253}$/) },
   ]);
 });

@@ -448,7 +448,7 @@ describe('exec', () => {
     expect(await socket.frame('exit')).toMatchObject({ code: 3 });
     expect(Buffer.concat(socket.binary).toString()).toBe('out');
     const audit = cluster.first.historyAfter(0).map(({ record }) => record);
-    expect(audit).toContainEqual(expect.objectContaining({ action: 'task.exec', detail: 'the program cat' }));
+    expect(audit).toContainEqual(expect.objectContaining({ action: 'task.exec', detail: 'command cat' }));
   });
 
   test('buffers all input sent before the command starts', async () => {

@@ -1,6 +1,5 @@
 import type { AuditDetailPart } from '@skep/model';
 
-import { LEGACY_TEMPLATES, legacyDetailParts } from './legacy-detail.ts';
 import { fill, type Texts } from './texts.ts';
 
 /** The codes of the parts of an audit detail. `text` is a part that is the same in every language, such as a list of fields. */
@@ -12,9 +11,9 @@ export interface Detailed {
   readonly detailParts?: readonly AuditDetailPart[] | undefined;
 }
 
-/** Returns the codes and parameters of an audit entry's detail. */
+/** Returns the codes and parameters of an audit entry's detail. A detail without codes is free text. */
 export function detailPartsOf({ detail = '', detailParts }: Detailed): readonly AuditDetailPart[] {
-  return detailParts ?? legacyDetailParts(detail);
+  return detailParts ?? (detail === '' ? [] : [{ code: 'text', params: { what: detail } }]);
 }
 
 /** Returns the detail of an audit entry in the reader's language, or its English text if a code is unknown. */
@@ -28,17 +27,6 @@ export function describeDetail(entry: Detailed, texts: Texts): string {
   const [last = '', ...earlier] = sections.toReversed();
   const text = earlier.reduce((more, what) => fill(texts.details.withMore, { what, more }), last);
   return (sections.includes(undefined) ? undefined : text) ?? entry.detail ?? '';
-}
-
-/**
- * Returns the `detail` text to store with an audit entry, given the English texts. It uses the wording of 0.2.0, because
- * backups omit codes that follow from the text, and 0.2.0 skips records with codes when it restores a backup.
- */
-export function storedDetail(detailParts: readonly AuditDetailPart[], english: Texts): string {
-  return describeDetail(
-    { detailParts },
-    { ...english, details: { ...english.details, ...LEGACY_TEMPLATES } },
-  );
 }
 
 function isAboutObject({ params }: AuditDetailPart): boolean {

@@ -10,7 +10,7 @@ export {
   clientCertificateProblem,
   dockerCaProblem,
 } from './certificates.ts';
-export { detailPartsOf, storedDetail, describeDetail, type DetailCode } from './detail.ts';
+export { detailPartsOf, describeDetail, type DetailCode } from './detail.ts';
 export { describeEvent } from './event.ts';
 export { nodeName, stackOf, taskFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 export {

@@ -12,7 +12,12 @@ const node = { ...entry, action: 'node.update', target: { kind: 'node', id: 'n1'
 
 test('recognizes revertible service, node and stack changes', () => {
   expect(revertibleOf(entry)).toEqual({ kind: 'service', id: 's1', logIndex: 7 });
-  expect(revertibleOf({ ...node, detail: 'labels, availability active -> drain' })).toEqual({
+  expect(
+    revertibleOf({
+      ...node,
+      detailParts: [{ code: 'text', params: { availabilityBefore: 'active', availabilityAfter: 'drain' } }],
+    }),
+  ).toEqual({
     kind: 'node',
     id: 'n1',
     before: 'active',
@@ -29,7 +34,7 @@ test('recognizes revertible service, node and stack changes', () => {
 test.each([
   ['a denied request', { ...entry, outcome: 'denied' as const }],
   ['a restart', { ...entry, action: 'service.restart' }],
-  ['a no-op', { ...entry, detail: 'to revision 3: no change' }],
+  ['a no-op', { ...entry, detailParts: [{ code: 'toRevision', params: { what: '3' } }, { code: 'none' }] }],
   ['a label change, whose values are not logged', { ...node, detail: 'labels' }],
   ['a target without an id', { ...entry, target: { kind: 'service', name: 'web' } }],
 ])('is not revertible: %s', (_, other) => {
@@ -38,6 +43,10 @@ test.each([
 
 test('offers no revert for the first revision of a stack', () => {
   const deploy = { ...entry, action: 'stack.deploy', target: { kind: 'stack', name: 'shop' } };
-  expect(revertibleOf({ ...deploy, detail: 'revision 1: created service web' })).toBeUndefined();
-  expect(revertibleOf({ ...deploy, detail: 'revision 12: created service web' })?.kind).toBe('stack');
+  expect(
+    revertibleOf({ ...deploy, detailParts: [{ code: 'revision', params: { what: '1' } }] }),
+  ).toBeUndefined();
+  expect(revertibleOf({ ...deploy, detailParts: [{ code: 'revision', params: { what: '12' } }] })?.kind).toBe(
+    'stack',
+  );
 });

@@ -1,7 +1,7 @@
 import { isDeepEqual } from '@skep/kernel';
 import type { AuditRecord } from '@skep/model';
-import { detailPartsOf } from '@skep/reasons';
 
+import { parseDetail } from './audit-detail-text.ts';
 import { BY_LOG_POSITION, type DataMigration } from './migration.ts';
 
 type Detail = Pick<AuditRecord, 'detail' | 'detailParts'>;
@@ -34,7 +34,7 @@ function withCodes({ detail = '', detailParts }: Detail): Detail | undefined {
   if (detailParts !== undefined || detail === '') {
     return undefined;
   }
-  const parts = [...detailPartsOf({ detail })];
+  const parts = parseDetail(detail);
   return isDeepEqual(parts, [{ code: 'text', params: { what: detail } }])
     ? undefined
     : { detail, detailParts: parts };

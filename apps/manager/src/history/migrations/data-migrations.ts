@@ -8,10 +8,16 @@ import { json, sql, type Statement } from '../sql.ts';
 import { redactSecrets } from './03-redact-secrets.ts';
 import { encryptRows } from './04-encrypt-rows.ts';
 import { auditDetailCodes } from './05-audit-detail-codes.ts';
+import { rollbackEvents } from './06-rollback-events.ts';
 import type { DataMigration, MigrationContext, Row, TablePass } from './migration.ts';
 
 /** In order. They follow the schema migrations, and need the key of the cluster. */
-const DATA_MIGRATIONS: readonly DataMigration[] = [redactSecrets, encryptRows, auditDetailCodes];
+const DATA_MIGRATIONS: readonly DataMigration[] = [
+  redactSecrets,
+  encryptRows,
+  auditDetailCodes,
+  rollbackEvents,
+];
 
 type Key = readonly [string, string];
 type MigratedDatabase = Pick<Database, 'rows' | 'write'>;

@@ -6,7 +6,6 @@ import { caRotationEnv, prepareRoot } from '@skep/controlplane/ca-rotation';
 import { newObjectId, type Clock, type RandomBytes } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
 import {
-  assertNodesCanRotate,
   cancelCaRotation,
   caRotationProgress,
   resumeCaRotation,
@@ -53,8 +52,6 @@ export class CaController {
 
   @Handles('rotateCa')
   async rotate(@Input() { body }: RequestOf<'rotateCa'>, @From() caller: Caller): Promise<CaStatusView> {
-    // Before an external CA is contacted.
-    this.controlPlane.view(assertNodesCanRotate);
     const root = await prepareRoot(body, {
       cluster: this.controlPlane.view(requireCluster),
       nowMs: this.clock.nowMs(),

@@ -1,5 +1,5 @@
 import type { AuditDetailPart, AuditRecord } from '@skep/model';
-import { storedDetail, type DetailCode } from '@skep/reasons';
+import { describeDetail, type DetailCode } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 
 import type { AuditDraft, EventDraft } from '../../consensus/state/state-access.ts';
@@ -43,5 +43,5 @@ export function detailFields(detail: AuditDetail | undefined): Pick<AuditRecord,
     return { detail: detail.slice(0, CHARS_MAX) };
   }
   const detailParts = detail.slice(0, PARTS_MAX);
-  return { detail: storedDetail(detailParts, LANGUAGES.en).slice(0, CHARS_MAX), detailParts };
+  return { detail: describeDetail({ detailParts }, LANGUAGES.en).slice(0, CHARS_MAX), detailParts };
 }

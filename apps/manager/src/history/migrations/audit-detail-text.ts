@@ -29,19 +29,6 @@ const FORMS: readonly (readonly [string, RegExp])[] = [
   ['program', /^the program (.+)$/],
 ];
 
-/** The English templates of 0.2.0 that differ from the displayed ones. Frozen: `FORMS` must recognise them. */
-export const LEGACY_TEMPLATES = {
-  unused: 'nobody used it',
-  linkMade: 'made a link by which they choose a password',
-  linkUsed: 'chose a password by a link',
-  newVersion: 'a new version',
-  login: 'with a registry login',
-  shell: 'a shell',
-  same: 'the same value',
-  other: 'another value',
-  program: 'the program {what}',
-} as const;
-
 /** A context followed by its result: `to revision 3: a 1 -> 2`, `on worker-1: nobody used it`. */
 const WITH_MORE = /^((?:to )?revision \d+|pulled again|with a registry login|on \S+): (.+)$/s;
 /** One operation of a deploy: `created service web, network net`. */
@@ -49,10 +36,10 @@ const OPERATION = /^(created|updated|replaced|removed) ((?:service|network|secre
 const AVAILABILITY = /(?:^|, )availability (active|pause|drain) -> (active|pause|drain)(?:,|$)/;
 
 /** Returns the codes and parameters of a detail that was stored without them. */
-export function legacyDetailParts(detail: string): AuditDetailPart[] {
+export function parseDetail(detail: string): AuditDetailPart[] {
   const [, first, rest] = WITH_MORE.exec(detail) ?? [];
   if (first !== undefined && rest !== undefined) {
-    return [...legacyDetailParts(first), ...(operationsIn(rest) ?? legacyDetailParts(rest))];
+    return [...parseDetail(first), ...(operationsIn(rest) ?? parseDetail(rest))];
   }
   for (const [code, form] of FORMS) {
     const [found, what, more] = form.exec(detail) ?? [];
