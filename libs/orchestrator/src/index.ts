@@ -141,7 +141,6 @@ export {
 } from './volumes/needed-volumes.ts';
 export {
   assertNotInTransfer,
-  canTransfer,
   lastNodeName,
   overlappingTransfer,
   repinWarnings,

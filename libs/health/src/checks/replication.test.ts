@@ -1,6 +1,13 @@
 import { expect, test } from 'vitest';
 
-import { VolumeSetProblem, defaultClusterSpec, type Standby, type Volume, type VolumeSet } from '@skep/model';
+import {
+  DEFAULT_CLUSTER_SETTINGS,
+  VolumeSetProblem,
+  defaultClusterSpec,
+  type Standby,
+  type Volume,
+  type VolumeSet,
+} from '@skep/model';
 import { explainReason } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 import { Store, type WriteTx } from '@skep/store';
@@ -28,6 +35,7 @@ const standby = (nodeId: string, state: Standby['state'], error?: string): Stand
 });
 
 const CLUSTER = {
+  ...DEFAULT_CLUSTER_SETTINGS,
   id: 'cluster',
   spec: defaultClusterSpec(),
   ca: { certificatePem: '', keyPem: '', fingerprint: '' },

@@ -64,6 +64,3 @@ function store(tx: WriteTx, audit: AuditSettings): void {
   const cluster = requireCluster(tx);
   tx.update('cluster', { ...cluster, audit, changedFrom: changedFromOf(cluster) });
 }
-
-/** @deprecated */
-export const canExtendAudit = (_tx: unknown): boolean => true;

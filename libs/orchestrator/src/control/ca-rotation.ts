@@ -191,6 +191,3 @@ export function recordCaRotationResult(tx: WriteTx, nodeId: string, result: CaRo
     tx.patch('node', nodeId, { caRotation: defined(result) });
   }
 }
-
-/** @deprecated */
-export const assertNodesCanRotate = (_tx: unknown): void => undefined;

@@ -1,7 +1,13 @@
 import { defined } from '@skep/kernel';
 import { describe, expect, test } from 'vitest';
 
-import { HOST_NETWORKS_LABEL, defaultClusterSpec, type PortConfig, type ServiceSpec } from '@skep/model';
+import {
+  DEFAULT_CLUSTER_SETTINGS,
+  HOST_NETWORKS_LABEL,
+  defaultClusterSpec,
+  type PortConfig,
+  type ServiceSpec,
+} from '@skep/model';
 import { Store } from '@skep/store';
 
 import { allocateNetwork } from '../allocator/allocate.ts';
@@ -394,6 +400,7 @@ describe('networks', () => {
         createCluster(
           tx,
           {
+            ...DEFAULT_CLUSTER_SETTINGS,
             id: 'cluster',
             spec: defaultClusterSpec(),
             ca: { certificatePem: '', keyPem: '', fingerprint: '' },

@@ -166,6 +166,3 @@ function slotOf(
   }
   return slot;
 }
-
-/** @deprecated */
-export const assertOneOffSupport = (_tx: unknown): void => undefined;

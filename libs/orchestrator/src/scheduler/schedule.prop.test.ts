@@ -72,7 +72,6 @@ function toDemand({ zone, count: _count, ...rest }: Generated<typeof DemandShape
       zone === '' ? [] : [compileConstraint({ key: 'node.labels.zone', operator: '==', value: zone })],
     constraintTexts: zone === '' ? [] : [`node.labels.zone==${zone}`],
     hostAddresses: [],
-    sessionLevel: 0,
     platforms: [],
     volumeDrivers: [],
     logDriver: undefined,

@@ -339,6 +339,3 @@ export function lastNodeName(tx: ReadTx, nodeId: string): string {
     ? nodeTitle(tx, nodeId)
     : (tx.find('volume', 'node', nodeId)[0]?.nodeName ?? nodeId);
 }
-
-/** @deprecated */
-export const canTransfer = (node: unknown): boolean => node !== undefined;

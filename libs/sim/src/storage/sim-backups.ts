@@ -135,11 +135,13 @@ export class SimBackups {
     const restore = manager.ports.view((tx) =>
       tx.get('stackRestore', tx.get('volumeTransfer', to.transferId)?.groupId ?? ''),
     );
-    const writes = restore === undefined ? copy.writes : [...copy.writes, restoreMarker(restore)];
+    // Planted bug: one volume of the stack does not get the data of this restore.
+    const isSkipped = plant === 'skipStackCommit' && to.volume === STACK_VOLUMES[0];
+    const writes =
+      restore === undefined || isSkipped ? copy.writes : [...copy.writes, restoreMarker(restore)];
     const effect = (): void => diskOf(to.nodeId).stage(to, writes);
     await sessions.call(manager, { nodeId: to.nodeId, workMs: random.nextInt(scenario.passMsMax), effect });
-    // Planted bug: one volume of the stack keeps its data.
-    return { labels: {}, needsCommit: plant !== 'skipStackCommit' || to.volume !== STACK_VOLUMES[0] };
+    return { labels: {} };
   }
 
   #open(access: Access): BackupDestination {
