@@ -344,7 +344,7 @@ test('deployers get the host permissions that the cluster grants', async () => {
     /can grant it to deployers: swarm update --deployer-permissions host.paths$/,
   );
   cluster.commit((tx) => tx.patch('cluster', cluster.clusterId, { deployerRights: ['host.paths'] }));
-  expect(await listFiles()).toEqual({ path: '/', items: [], isTruncated: false, isCut: false });
+  expect(await listFiles()).toEqual({ path: '/', items: [], isTruncated: false });
   expect((await deployer.call('getMe')).permissions).toContain('volume.read');
   const start = deployer.call('startContainer', { params: { container: 'db' }, query: { node: 'one' } });
   await expect(start).rejects.toThrow(/--deployer-permissions host.paths,host.privileges$/);

@@ -192,7 +192,6 @@ describe('notification channel API', () => {
       version: 1,
       status: 'info',
       test: true,
-      state: 'test',
       cluster: 'test',
       title: 'Test notification for team',
     });
@@ -272,7 +271,7 @@ describe('notification channel API', () => {
         caPem: tls.cert.toString(),
       };
       await expect(put({ destination: place, ...filter })).rejects.toThrow(
-        /place\.password is required for skep/,
+        /destination\.password is required for skep/,
       );
       await expect(
         put({ destination: { ...place, security: 'none', password: PASSWORD }, ...filter }),
@@ -284,7 +283,7 @@ describe('notification channel API', () => {
       // The stored password is sent only to its own server.
       await put({ destination: place, ...filter });
       await expect(put({ destination: { ...place, username: 'eve' }, ...filter })).rejects.toThrow(
-        /place\.password/,
+        /destination\.password/,
       );
       await put({ destination: { ...place, password: 'another' }, ...filter });
       await expect(sendTest()).rejects.toThrow(/rejected the credentials of skep: 535/);

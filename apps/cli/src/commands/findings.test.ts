@@ -155,21 +155,18 @@ const raft = {
   advice: [],
 };
 
-/** Undefined for a manager before 0.4.0. */
-let findings: FindingView[] | undefined;
+let findings: FindingView[] = [];
 let web: { why?: typeof down; state?: string } = {};
 let host = {};
 let backups: object[] = [];
 let hasQuorum = true;
 let printed = '';
-/** Older managers lack the explain endpoint and return 404. */
-let canExplain = true;
 let requestedLanguage: string | undefined;
 
 beforeEach(() => {
   printed = '';
   backups = [];
-  [findings, web, host, hasQuorum, canExplain] = [[], {}, {}, true, true];
+  [findings, web, host, hasQuorum] = [[], {}, {}, true];
   vi.stubEnv('LC_ALL', 'C');
   vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
     printed += String(text);
@@ -188,7 +185,7 @@ const page = (items: readonly unknown[]) => ({ items, rev: 1 });
 function findingsPage(query: URLSearchParams): unknown {
   const matches = ({ id, name, stack }: FindingView['subject']): boolean =>
     [null, id, name].includes(query.get('subject')) && [null, stack].includes(query.get('stack'));
-  const items = findings?.filter(({ subject, affects }) => [subject, ...affects].some(matches));
+  const items = findings.filter(({ subject, affects }) => [subject, ...affects].some(matches));
   const status = hasQuorum ? 'ok' : 'unknown';
   const checks = [
     { name: 'services', status, checked: 1 },
@@ -204,6 +201,7 @@ function respond(path: string): unknown {
   const view = { ...service, why: web.why, tasks: { running: 0, desired: 1 } };
   const responses: Record<string, unknown> = {
     '/findings': findingsPage(query),
+    '/deployments': page([]),
     '/nodes': page([node]),
     '/nodes/node-1': node,
     '/nodes/self': node,
@@ -224,7 +222,7 @@ function respond(path: string): unknown {
     '/networks': page([{ ...meta, id: 'n', spec: { name: 'front' } }]),
     '/tasks': page(query.has('service') ? [failed] : [failed, running, { ...waiting, why: explained.why }]),
     '/tasks/task-web-1': failed,
-    '/tasks/task-db-1/explain': canExplain ? explained : undefined,
+    '/tasks/task-db-1/explain': explained,
     '/logs': {
       tasks: [{ id: failed.id, service: 'web', slot: 1, nodeId: 'node-1', node: 'node-1' }],
       lines: [{ tsNs: '1000000', taskId: failed.id, stream: 'stdout', text: 'loading the cat' }],

@@ -34,6 +34,7 @@ interface Host {
   readonly project?: string;
 }
 
+const FILE_SET = { SKEP_COMPOSE_FILES: 'compose.yaml' };
 let folder = '';
 let stderr = '';
 let calls: string[] = [];
@@ -111,7 +112,10 @@ describe('a deploy', () => {
   test('builds each image and pins it by digest', async () => {
     const { variables, source } = await deploy({});
     expect(source).toBe(TEXT);
-    expect(variables).toEqual({ STACK_IMAGES: `shop-other@sha256:${SECOND} shop:1@sha256:${FIRST}` });
+    expect(variables).toEqual({
+      ...FILE_SET,
+      STACK_IMAGES: `shop-other@sha256:${SECOND} shop:1@sha256:${FIRST}`,
+    });
     const [first = '', second = ''] = calls.filter((path) => path.startsWith('/build?'));
     const query = new URLSearchParams(first.slice('/build?'.length));
     expect(Object.fromEntries(query)).toEqual({
@@ -146,7 +150,7 @@ describe('a deploy', () => {
     const running = [`staging--shop:1@sha256:${SECOND}`];
     const connection = connectionTo({ project: 'staging', running, images: { 'shop:1': `sha256:${FIRST}` } });
     const text = await withExistingImages({ connection, stack: 'shop', input: read({ build: false }) });
-    expect(text.variables).toEqual({ STACK_IMAGES: `shop:1@sha256:${SECOND}` });
+    expect(text.variables).toEqual({ ...FILE_SET, STACK_IMAGES: `shop:1@sha256:${SECOND}` });
   });
 
   test('stops at the first failed build', async () => {
@@ -161,17 +165,13 @@ describe('a deploy', () => {
     expect(calls.filter((path) => path.startsWith('/build?'))).toHaveLength(1);
   });
 
-  test.each<[string, Host, string]>([
-    ['a blocker', { blockers: [{ message: 'no room' }] }, 'no room'],
-    [
-      'managers that are too old for built images',
-      { warnings: [{ path: 'services.web.build', message: 'build: nothing is built here' }] },
-      'the managers are too old to run locally built images',
-    ],
-  ])('does not build with %s', async (_name, host, message) => {
-    await expect(deploy(host)).rejects.toThrow(message);
-    expect(calls.filter((path) => path.startsWith('/build?'))).toEqual([]);
-  });
+  test.each<[string, Host, string]>([['a blocker', { blockers: [{ message: 'no room' }] }, 'no room']])(
+    'does not build with %s',
+    async (_name, host, message) => {
+      await expect(deploy(host)).rejects.toThrow(message);
+      expect(calls.filter((path) => path.startsWith('/build?'))).toEqual([]);
+    },
+  );
 });
 
 describe('without a build', () => {
@@ -182,10 +182,13 @@ describe('without a build', () => {
     expect([input.builds, stderr]).toEqual([[], '']);
     const connection = connectionTo({ running, images: { 'shop:1': `sha256:${FIRST}` } });
     const { variables } = await withExistingImages({ connection, stack: 'shop', input });
-    expect(variables).toEqual({ STACK_IMAGES: `shop-other@sha256:${SECOND} shop:1@sha256:${FIRST}` });
+    expect(variables).toEqual({
+      ...FILE_SET,
+      STACK_IMAGES: `shop-other@sha256:${SECOND} shop:1@sha256:${FIRST}`,
+    });
     const remote = connectionTo({ running, isRemote: true });
     const text = await withExistingImages({ connection: remote, stack: 'shop', input });
-    expect(text.variables).toEqual({ STACK_IMAGES: `shop-other@sha256:${SECOND}` });
+    expect(text.variables).toEqual({ ...FILE_SET, STACK_IMAGES: `shop-other@sha256:${SECOND}` });
   });
 
   test('a plan lists the builds', () => {

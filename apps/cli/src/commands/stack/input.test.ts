@@ -44,7 +44,7 @@ describe('readInput', () => {
     vi.stubEnv('TAG', '2');
     vi.stubEnv('MORE', 'not used');
     const { variables, files } = readInput('shop', { composeFile: [at('c.yaml')] });
-    expect(variables).toEqual({ TAG: '2' });
+    expect(variables).toEqual({ TAG: '2', SKEP_COMPOSE_FILES: 'c.yaml' });
     expect(Object.fromEntries(Object.entries(files).map(([path, data]) => [path, text(data)]))).toEqual({
       './a b.env': 'A=1\n',
       './two words.txt': 'text',
@@ -101,7 +101,13 @@ describe('readInput', () => {
     vi.stubEnv('A', 'outside');
     vi.stubEnv('B', 'outside');
     const { variables } = readInput('shop', { composeFile: [at('c.yaml')], env: ['A=command'] });
-    expect(variables).toEqual({ A: 'command', B: 'outside', C: 'file', D: 'file2' });
+    expect(variables).toEqual({
+      A: 'command',
+      B: 'outside',
+      C: 'file',
+      D: 'file2',
+      SKEP_COMPOSE_FILES: 'c.yaml',
+    });
   });
 
   test('prints a warning once when the manager returns it too', () => {

@@ -43,7 +43,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** Fakes a manager with these histories. Without any, it acts as a manager that is too old to record them. */
+/** Fakes a manager with these histories. */
 function client(histories: readonly UsageHistoryView[], names: readonly string[] = []): Client {
   const all = [...names, ...histories.map(({ target }) => target.name)];
   return createClient(({ path }) => {
@@ -101,13 +101,7 @@ test('prints the recommendation and its command below the table', async () => {
   ]);
   printed = '';
   await showHistory(client([web]), 'services', DAY, { format: 'json' });
-  // Scripts of 0.2.0 read `marks` and `proposal`.
-  const proposal = {
-    ...recommendation,
-    cpus: { usual: 0.2, peak: 0.91, reservation: { now: 2, proposed: 0.25 } },
-    memoryBytes: { usual: 200 * MIB, peak: 250 * MIB, limit: { now: 256 * MIB, proposed: 384 * MIB } },
-  };
-  expect(JSON.parse(printed)).toEqual([{ ...web, marks: [], proposal }]);
+  expect(JSON.parse(printed)).toEqual([web]);
 });
 
 test('parses --since as a duration from 1m to 31d', () => {

@@ -131,11 +131,6 @@ test('a stopped upgrade reports the node, the reason and the next steps', async 
   );
 });
 
-test('handles a downgrade to a manager without the upgrade endpoint', async () => {
-  const unknown = new SwarmError('not_found', 'there is nothing at this path');
-  expect(await followOutput(unknown)).toEqual([expect.stringContaining('swarm node ls')]);
-});
-
 test("uploads a package in parts and resumes at the leader's offset", async () => {
   const path = join(folder, 'skep.deb');
   const data = Buffer.alloc(2 * UPLOAD_PART_BYTES + 5, 'x');
