@@ -1,11 +1,13 @@
+import type { IncomingHttpHeaders } from 'node:http';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 
-import { SwarmError, errorMessage, parseHostPort, unwrap } from '@skep/kernel';
-
-import { DownloadConnection, type ResponseHead } from './download-connection.ts';
+import { SwarmError, errorMessage } from '@skep/kernel';
+import { Pool, buildConnector } from 'undici';
 
 /** Well below the 5 s after which a Node.js server closes an idle connection. */
 const IDLE_MAX_MS = 2_000;
+/** The socket and the body each buffer this much. Larger chunks take less CPU time. */
+const BUFFER_BYTES = 512 * 1024;
 
 export interface DownloadOptions {
   readonly tls: ConnectionOptions;
@@ -17,30 +19,32 @@ export interface DownloadOptions {
   readonly bodyTimeoutMs: number;
 }
 
-/**
- * A response. Iterate over it once, or destroy it. Each chunk is valid until the next one is requested. The iteration
- * throws `unavailable` if the transfer fails.
- */
-export interface Download extends ResponseHead, AsyncIterable<Buffer> {
+/** A response. Iterate over it once, or destroy it. The iteration throws `unavailable` if the transfer fails. */
+export interface Download extends AsyncIterable<Buffer> {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
   destroy(): void;
 }
 
 /** Downloads from one node of the cluster over persistent connections, one for each concurrent request. */
 export class DownloadPool {
-  readonly #addr: string;
-  readonly #options: DownloadOptions;
-  readonly #busy = new Set<DownloadConnection>();
-  readonly #idle: { readonly connection: DownloadConnection; readonly sinceMs: number }[] = [];
+  readonly #pool: Pool;
+  readonly #active = new Set<object>();
 
   /** `addr` is `host:port`. */
   constructor(addr: string, options: DownloadOptions) {
-    this.#addr = addr;
-    this.#options = options;
+    this.#pool = new Pool(`https://${addr}`, {
+      connect: verifyingConnector(options),
+      headersTimeout: options.headersTimeoutMs,
+      bodyTimeout: options.bodyTimeoutMs,
+      keepAliveTimeout: IDLE_MAX_MS,
+      keepAliveMaxTimeout: IDLE_MAX_MS,
+    });
   }
 
   /** The number of requests whose response is not consumed or destroyed yet. */
   get activeCount(): number {
-    return this.#busy.size;
+    return this.#active.size;
   }
 
   async get(
@@ -50,77 +54,62 @@ export class DownloadPool {
       readonly signal?: AbortSignal | undefined;
     },
   ): Promise<Download> {
-    const { headers, signal } = request;
-    const { verify, connectTimeoutMs, headersTimeoutMs, bodyTimeoutMs } = this.#options;
-    const reused = this.#takeIdle();
-    const connection = reused ?? this.#connect();
-    this.#busy.add(connection);
-    const abort = (): void => connection.destroy(new SwarmError('cancelled', 'the transfer was cancelled'));
-    let hasEnded = false;
-    const end = (isComplete: boolean): void => {
-      if (!hasEnded) {
-        hasEnded = true;
-        this.#busy.delete(connection);
-        signal?.removeEventListener('abort', abort);
-        if (isComplete) {
-          this.#idle.push({ connection, sinceMs: performance.now() });
-        } else {
-          connection.destroy();
-        }
-      }
-    };
-    signal?.addEventListener('abort', abort);
-    try {
-      signal?.throwIfAborted();
-      if (reused === undefined) {
-        await connection.connected(connectTimeoutMs);
-        const rejection = verify(connection.socket);
-        if (rejection !== undefined) {
-          throw rejection;
-        }
-      }
-      const head = await connection.get(path, { host: this.#addr, ...headers }, headersTimeoutMs);
-      return {
-        ...head,
-        destroy: () => end(head.sizeBytes === 0),
-        async *[Symbol.asyncIterator]() {
-          try {
-            yield* connection.body(head.sizeBytes, bodyTimeoutMs);
-            end(true);
-          } catch (cause) {
-            throw new SwarmError('unavailable', `the download was interrupted: ${errorMessage(cause)}`, {
-              cause,
-            });
-          } finally {
-            end(false);
-          }
-        },
-      };
-    } catch (error) {
-      end(false);
+    const options = { ...request, path, method: 'GET', highWaterMark: BUFFER_BYTES };
+    const end = (): void => void this.#active.delete(options);
+    this.#active.add(options);
+    const { statusCode, headers, body } = await this.#pool.request(options).catch((error: unknown) => {
+      end();
       throw error;
-    }
+    });
+    // The iteration reports the error.
+    body.on('error', () => undefined);
+    return {
+      status: statusCode,
+      headers,
+      destroy() {
+        end();
+        body.destroy();
+      },
+      async *[Symbol.asyncIterator]() {
+        try {
+          yield* body as AsyncIterable<Buffer>;
+        } catch (cause) {
+          throw new SwarmError('unavailable', `the download was interrupted: ${errorMessage(cause)}`, {
+            cause,
+          });
+        } finally {
+          end();
+        }
+      },
+    };
   }
 
   /** Aborts the pending requests and closes all connections. */
   destroy(): void {
-    [...this.#busy, ...this.#idle.splice(0).map(({ connection }) => connection)].forEach((each) =>
-      each.destroy(),
-    );
+    void this.#pool.destroy();
   }
+}
 
-  #connect(): DownloadConnection {
-    const { host, port } = unwrap(parseHostPort(this.#addr));
-    return new DownloadConnection({ ...this.#options.tls, host, port, rejectUnauthorized: false });
-  }
-
-  #takeIdle(): DownloadConnection | undefined {
-    for (let idle = this.#idle.pop(); idle !== undefined; idle = this.#idle.pop()) {
-      if (idle.connection.isIdle && performance.now() - idle.sinceMs < IDLE_MAX_MS) {
-        return idle.connection;
+function verifyingConnector({ tls, verify, connectTimeoutMs }: DownloadOptions): buildConnector.connector {
+  const connect = buildConnector({
+    ...tls,
+    rejectUnauthorized: false,
+    // A resumed session would not present a certificate.
+    maxCachedSessions: 0,
+    allowH2: false,
+    highWaterMark: BUFFER_BYTES,
+    timeout: connectTimeoutMs,
+  } as buildConnector.BuildOptions);
+  return (target, callback) => {
+    connect(target, (...outcome) => {
+      const [error, socket] = outcome;
+      const rejection = error === null ? verify(socket as TLSSocket) : undefined;
+      if (rejection === undefined) {
+        callback(...outcome);
+      } else {
+        socket?.destroy();
+        callback(rejection, null);
       }
-      idle.connection.destroy();
-    }
-    return undefined;
-  }
+    });
+  };
 }

@@ -12,7 +12,7 @@ import {
   type FileHandle,
 } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { trackCopiedBytes } from '@skep/io/buffer-gc';
 import { isDiskFull, isErrno, moveAside, syncDirectory } from '@skep/io/fs';
 import { SwarmError, isSwarmError, unwrap } from '@skep/kernel';
@@ -33,7 +33,7 @@ export type BytesListener = (bytes: number) => void;
 /** Pins a blob before it becomes visible to garbage collection. */
 export type PinBlob = (digest: Digest) => void;
 
-/** A `Readable`, or a source that reuses the buffer of its chunks. */
+/** A `Readable`, or a download from another node. */
 export type BlobStream = AsyncIterable<Buffer> & { destroy(): void };
 
 /** Opens a blob at `offset`. It may be called again to resume after a failure. */
@@ -359,7 +359,7 @@ async function append(transfer: {
   let offset = transfer.offset;
   try {
     for await (const chunk of stream) {
-      trackCopiedBytes(stream instanceof Readable ? chunk.length : 0);
+      trackCopiedBytes(chunk.length);
       offset += chunk.length;
       if (offset > blob.size) {
         throw new SwarmError(

@@ -87,9 +87,9 @@ export class PeerClient implements ImageReader {
 
   async getManifest(digest: Digest, signal?: AbortSignal): Promise<RemoteManifest> {
     const { bytes, response } = await this.#document('manifests', digest, signal);
-    const names = response.headers.get(REGISTRY_NAMES_HEADER);
+    const names = response.headers[REGISTRY_NAMES_HEADER]?.toString();
     this.#registryNames = names?.split(',').slice(0, NAMES_MAX) ?? [];
-    return { bytes, digest, mediaType: response.headers.get('content-type') ?? '' };
+    return { bytes, digest, mediaType: response.headers['content-type'] ?? '' };
   }
 
   /** Fetches a small blob and verifies its digest. */
@@ -206,13 +206,14 @@ function selectPeer(
 }
 
 async function readDocument(response: Download): Promise<Buffer> {
-  if (response.sizeBytes > DOCUMENT_BYTES_MAX) {
-    response.destroy();
-    throw new SwarmError('too_large', 'the response is too large for a manifest or configuration');
-  }
   const chunks: Buffer[] = [];
+  let sizeBytes = 0;
   for await (const chunk of response) {
-    chunks.push(Buffer.from(chunk));
+    sizeBytes += chunk.length;
+    if (sizeBytes > DOCUMENT_BYTES_MAX) {
+      throw new SwarmError('too_large', 'the response is too large for a manifest or configuration');
+    }
+    chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }
