@@ -15,7 +15,6 @@ function outcomeOf(read: () => unknown): unknown {
   }
 }
 
-/** Managers with different versions must read the same state from a log. */
 function expectSameOutcome(bytes: Uint8Array): void {
   expect(outcomeOf(() => decodeCbor(bytes))).toEqual(
     outcomeOf(() => decode(bytes, { rejectDuplicateMapKeys: true, allowUndefined: false })),

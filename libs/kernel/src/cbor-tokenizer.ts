@@ -14,7 +14,7 @@ const recent = Array.from({ length: 2 ** SLOT_BITS }, () => '');
 
 /**
  * Reads short ASCII strings as flat strings, and reuses recent ones. The library joins single characters instead, and V8
- * keeps such an ID as a chain of 450 bytes.
+ * keeps such an ID as a chain of 450 bytes. ADR 35 has the measurements.
  */
 export class SharingTokenizer extends Tokenizer {
   override next(): Token {
