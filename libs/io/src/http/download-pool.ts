@@ -54,7 +54,8 @@ export class DownloadPool {
       readonly signal?: AbortSignal | undefined;
     },
   ): Promise<Download> {
-    const options = { ...request, path, method: 'GET', highWaterMark: BUFFER_BYTES };
+    const signal = request.signal ?? null;
+    const options = { path, method: 'GET', headers: request.headers, signal, highWaterMark: BUFFER_BYTES };
     const end = (): void => void this.#active.delete(options);
     this.#active.add(options);
     const { statusCode, headers, body } = await this.#pool.request(options).catch((error: unknown) => {
