@@ -192,7 +192,7 @@ function findingsPage(query: URLSearchParams): unknown {
     { name: 'domains', status, checked: 0 },
     { name: 'backups', status, checked: backups.length },
   ];
-  return items && { ...page(items), checks, isFrozen: !hasQuorum, isPartial: false, digest: '' };
+  return { ...page(items), checks, isFrozen: !hasQuorum, isPartial: false, digest: '' };
 }
 
 /** Responds as a manager with one object of each kind. */
@@ -201,7 +201,9 @@ function respond(path: string): unknown {
   const view = { ...service, why: web.why, tasks: { running: 0, desired: 1 } };
   const responses: Record<string, unknown> = {
     '/findings': findingsPage(query),
-    '/deployments': page([]),
+    '/volume-placements': { ...page([]), isFailoverEnabled: false },
+    '/certificates': page([]),
+    '/cluster/notification-channels': { items: [] },
     '/nodes': page([node]),
     '/nodes/node-1': node,
     '/nodes/self': node,
@@ -365,8 +367,8 @@ describe('swarm doctor', () => {
   test('does not count an interrupted backup as the last one', async () => {
     const backup = { ...meta, id: 'b', name: 'b', destination: '/b', nodeId: 'node-1', rev: 1 };
     backups = [
-      { ...backup, endedAtMs: Date.now(), isUnfinished: true },
-      { ...backup, endedAtMs: Date.now() - 3 * 3_600_000 },
+      { ...backup, endedAtMs: Date.now(), isUnfinished: true, state: 'incomplete' },
+      { ...backup, endedAtMs: Date.now() - 3 * 3_600_000, state: 'good' },
     ];
     expect(await swarm('doctor')).toMatch(/backups: last backup completed 3 ?h/);
   });

@@ -17,7 +17,7 @@ test('roles and host permissions match the model, and every permission has a lab
   expect([...permissionsByResource(roles).values()].flat().toSorted()).toEqual([...PERMISSIONS].toSorted());
 });
 
-test.each([[undefined], [[]], [['host.paths' as const]]])(
+test.each([[[]], [['host.paths' as const]]])(
   'agrees with the managers when deployers have %j',
   (deployerPermissions) => {
     for (const role of Role.options) {
@@ -27,13 +27,7 @@ test.each([[undefined], [[]], [['host.paths' as const]]])(
         expect(actual(permission), `${role} ${permission}`).toBe(roleHolds(role, permission));
       }
       for (const right of HostPermission.options) {
-        const isHeld =
-          roleHolds(role, 'service.write') &&
-          holdsHostRight(
-            role,
-            { right, what: 'x' } as Parameters<typeof holdsHostRight>[1],
-            deployerPermissions,
-          );
+        const isHeld = roleHolds(role, 'service.write') && holdsHostRight(role, right, deployerPermissions);
         expect(actual(right), `${role} ${right}`).toBe(isHeld);
       }
     }
@@ -86,6 +80,6 @@ test.each([
       { kind: 'group' as const, id: 'ops', name: 'ops', role: 'admin' },
     ],
   };
-  const rules = { roles, deployerPermissions: undefined };
+  const rules = { roles, deployerPermissions: [] };
   expect(checkAccess(user, permission, rules, project).kind).toBe(expected);
 });

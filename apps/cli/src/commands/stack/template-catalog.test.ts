@@ -38,12 +38,12 @@ test('searches built-in and repository templates, and escapes their texts', asyn
 });
 
 test.each([
-  [{}, ''],
+  [{ [LIST]: { items: [] } }, ''],
   [
     { [LIST]: new SwarmError('unavailable', 'no leader') },
     'warning: only built-in templates are available: no leader\n',
   ],
-])('lists the built-in templates if the manager is old or fails: %#', async (routes, stderr) => {
+])('lists the built-in templates if the manager has no repositories or fails: %#', async (routes, stderr) => {
   const { swarm } = await fakeManager(routes);
   expect(await swarm('template ls -q redis')).toEqual({ exitCode: 0, stdout: 'redis\n', stderr });
 });

@@ -251,6 +251,7 @@ describe('backups and recovery', () => {
     id: 'b',
     name: 'b1',
     destination: '/mnt',
+    state: 'good',
     nodeId: 'n',
     endedAtMs: Date.now() - 7_200_000,
   };
