@@ -6,8 +6,6 @@ export const setupEn = {
     'unchecked.remote': 'Not checked, because the CLI is connected to {url}.',
     'unchecked.worker': 'Not checked on a worker.',
     'unchecked.request': 'The check could not run: {error}',
-    'unchecked.version':
-      'Managers before 0.4.0 report only Raft, nodes and services. The rest is not checked.',
     'manager.advice': 'The managers need attention: {advice}.',
     'host.inactive': 'This host is not part of a cluster.',
     'host.locked': 'This manager is locked.',
@@ -56,7 +54,6 @@ export const setupEn = {
     'unchecked.remote': 'To check a host, run “swarm doctor” on it.',
     'unchecked.worker': 'Run “swarm doctor” on a manager.',
     'unchecked.request': 'Fix the cause, or run “swarm doctor” on another manager.',
-    'unchecked.version': 'Upgrade the managers, or use the CLI of their version.',
     'manager.advice': 'Check the managers with “swarm node ls”.',
     'host.inactive': 'Create a cluster with “swarm init”, or join one with “swarm join”.',
     'host.locked': 'Enter the unlock key.',

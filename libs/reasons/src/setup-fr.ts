@@ -6,8 +6,6 @@ export const setupFr = {
     'unchecked.remote': 'Non vérifié, car la CLI est connectée à {url}.',
     'unchecked.worker': 'Non vérifié sur un worker.',
     'unchecked.request': 'La vérification a échoué : {error}',
-    'unchecked.version':
-      'Avant la 0.4.0, les managers ne décrivent que Raft, les nœuds et les services. Le reste n’est pas vérifié.',
     'manager.advice': 'Les managers nécessitent une intervention : {advice}.',
     'host.inactive': 'Cet hôte ne fait partie d’aucun cluster.',
     'host.locked': 'Ce manager est verrouillé.',
@@ -59,7 +57,6 @@ export const setupFr = {
     'unchecked.remote': 'Pour vérifier un hôte, lancez-y « swarm doctor ».',
     'unchecked.worker': 'Lancez « swarm doctor » sur un manager.',
     'unchecked.request': 'Corrigez la cause, ou lancez « swarm doctor » sur un autre manager.',
-    'unchecked.version': 'Mettez les managers à niveau, ou utilisez la CLI de leur version.',
     'manager.advice': 'Vérifiez les managers avec « swarm node ls ».',
     'host.inactive': 'Créez un cluster avec « swarm init », ou rejoignez-en un avec « swarm join ».',
     'host.locked': 'Saisissez la clé de déverrouillage.',
