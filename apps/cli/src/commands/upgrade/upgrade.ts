@@ -25,8 +25,8 @@ export function registerUpgrade(program: Command): void {
       'upgrade or downgrade all nodes from packages (.deb or tarball), with the leader last; containers keep running',
     )
     .examples(
-      'swarm upgrade --dry-run skep_0.4.0_amd64.deb',
-      'swarm upgrade --parallel 5 skep_0.4.0_amd64.deb',
+      'swarm upgrade --dry-run skep_0.5.0_amd64.deb',
+      'swarm upgrade --parallel 5 skep_0.5.0_amd64.deb',
     )
     .option('--parallel <number>', 'number of workers to upgrade at a time (default: 1)')
     .option('--monitor <duration>', 'time a node must stay healthy before the next one starts (default: 10s)')
