@@ -14,6 +14,7 @@ test.each([
   ['-1', undefined],
   ['1.5', undefined],
   ['2026', 2_026_000],
+  ['9'.repeat(20), 1e12],
   ['soon', undefined],
   ['', undefined],
   [undefined, undefined],
