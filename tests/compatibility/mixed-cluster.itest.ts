@@ -1,4 +1,4 @@
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, globSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -101,6 +101,12 @@ describe(`a rolling upgrade from ${PREVIOUS.version}`, () => {
     expect(traffic.count).toBeGreaterThan(100);
     expect(await cluster.events('cluster.default_applied')).toEqual([]);
     await cluster.expectUsableResources();
+    for (const name of MANAGERS) {
+      expect(
+        globSync(join(cluster.host(name).paths.dataRoot, 'raft/snapshots/*.snapshot')),
+        name,
+      ).not.toEqual([]);
+    }
   });
 
   test('a worker that missed the upgrade follows an update, and cannot become a manager', async () => {

@@ -450,13 +450,6 @@ export {
   volumeDriverProblem,
 } from './volume-storage.ts';
 export {
-  levelOf,
-  sessionSupports,
-  supports,
-  type ManagerFeature,
-  type SessionFeature,
-} from './version-gates.ts';
-export {
   DEFAULT_LOG_DRIVER,
   LogSettings,
   describeLogRetention,

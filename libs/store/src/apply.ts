@@ -6,7 +6,6 @@ import type { Entry, MergeAction, MigrateAction, RetimeAction, SetAction, StoreA
 import { deepFreeze } from './freeze.ts';
 import { applyMigration } from './migrations/apply-migration.ts';
 import { endsChain } from './migrations/level-9/audit-chain.ts';
-import type { StateDraft } from './migrations/state-draft.ts';
 import { currentFormOf, storedFormOf } from './migrations/stored-form.ts';
 import { KIND_TITLES, type Kind, type ObjectOf } from './objects.ts';
 import { Overlay, assertWhen, outOfSequence, withFields } from './overlay.ts';
@@ -34,6 +33,8 @@ export interface AppliedEntry {
   readonly entryId: string;
   readonly requestId?: string;
   readonly error?: SwarmError;
+  /** The entry migrated the state. */
+  readonly isMigration?: true;
   readonly events: readonly StoreEvent[];
   readonly history: readonly HistoryEntry[];
 }
@@ -66,9 +67,9 @@ export function applyEntry(state: StoreState, entry: Entry, logIndex: number): A
     state.remember({ id: entry.id, logIndex, isOk: false });
     return rejected(header, error);
   }
-  const { overlay, level, draft } = changes;
+  const { overlay, level } = changes;
+  const isMigration = level > state.level;
   state.level = level;
-  draft?.historyChanges.forEach((change) => state.history.map(change));
   const events = commit(state, overlay, logIndex);
   const history = [...(entry.history ?? []), ...overlay.records].map((record, seq) => {
     const chain = linkRecord(state, record, logIndex);
@@ -83,14 +84,13 @@ export function applyEntry(state: StoreState, entry: Entry, logIndex: number): A
   }
   state.logIndex = logIndex;
   state.remember({ id: entry.id, logIndex, isOk: true });
-  return { ...header, events, history };
+  return { ...header, events, history, ...(isMigration && { isMigration }) };
 }
 
 interface Changes {
   readonly overlay: Overlay;
   /** The level of the state afterwards. */
   readonly level: number;
-  readonly draft?: StateDraft;
 }
 
 function applyActions(state: StoreState, { level, actions, atMs }: Entry): Changes {
@@ -100,7 +100,8 @@ function applyActions(state: StoreState, { level, actions, atMs }: Entry): Chang
   const overlay = new Overlay(state, atMs);
   const [first] = actions;
   if (first?.op === 'migrate') {
-    return { overlay, level: first.level, draft: applyMigration(state, overlay, first) };
+    applyMigration(state, overlay, first);
+    return { overlay, level: first.level };
   }
   actions.forEach((action) => applyAction(overlay, action as Exclude<StoreAction, MigrateAction>));
   assertReferences(overlay, overlay.changes());

@@ -1,5 +1,5 @@
 import { decodeCbor, encodeCbor } from '@skep/kernel';
-import type { HistoryEntry, HistoryRecord } from '@skep/model';
+import type { HistoryEntry } from '@skep/model';
 
 import { deepFreeze } from './freeze.ts';
 
@@ -59,13 +59,6 @@ export class HistoryLog {
     if (this.#length > HISTORY_MAX * 1.1) {
       this.#drop(this.#length - HISTORY_MAX);
     }
-  }
-
-  /** Replaces every record by the result of `change`. */
-  map(change: (record: HistoryRecord) => HistoryRecord): void {
-    const entries = this.after(-1, this.#length);
-    this.#drop(this.#length);
-    this.append(entries.map((entry) => deepFreeze({ ...entry, record: change(entry.record) })));
   }
 
   /** Drops the records up to a log index. */

@@ -102,6 +102,7 @@ export class ManagerComponents {
   readonly #options: ManagerConfig['options'];
   #apiUrl: string | undefined;
   #isReplayed = false;
+  #migrationIndex: number | undefined;
   readonly #log: Logger;
   readonly #newId: () => string;
   readonly #outcomes = new RequestOutcomes();
@@ -382,6 +383,11 @@ export class ManagerComponents {
       this.membership.check();
     }
     this.#guard.applied(applied);
+    if (applied.isMigration === true) {
+      // A later version must not replay the migration, because its result could differ from the other managers'.
+      this.#migrationIndex = applied.logIndex;
+      this.#applySnapshotPolicy();
+    }
     if (applied.events.some(({ kind }) => kind === 'cluster')) {
       this.#keyLock.check();
       this.#applySnapshotPolicy();
@@ -433,6 +439,7 @@ export class ManagerComponents {
     const settings = this.view((tx) => tx.cluster()?.spec.raft);
     if (settings !== undefined) {
       this.raft.setSnapshotPolicy({
+        dueIndex: this.#migrationIndex,
         intervalEntries: settings.snapshotInterval,
         keepEntries: settings.logEntriesForSlowFollowers ?? 0,
         keepOldSnapshots: settings.keepOldSnapshots,

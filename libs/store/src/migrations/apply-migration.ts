@@ -10,7 +10,7 @@ import { StateDraft } from './state-draft.ts';
 import { currentFormOf, storedFormOf } from './stored-form.ts';
 
 /** Runs the migrations up to the action's level, and writes the result to the overlay. The state does not change. */
-export function applyMigration(state: StoreState, overlay: Overlay, action: MigrateAction): StateDraft {
+export function applyMigration(state: StoreState, overlay: Overlay, action: MigrateAction): void {
   const isOutdated = (object: AnyObject): boolean => object.version <= (action.aligned?.after ?? -1);
   const draft = new StateDraft(
     (kind) =>
@@ -36,5 +36,4 @@ export function applyMigration(state: StoreState, overlay: Overlay, action: Migr
     }
   }
   draft.events.forEach((event) => overlay.record(event));
-  return draft;
 }

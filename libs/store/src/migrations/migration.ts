@@ -1,4 +1,4 @@
-import type { EventRecord, HistoryRecord } from '@skep/model';
+import type { EventRecord } from '@skep/model';
 
 import type { Kind, ObjectOf } from '../objects.ts';
 
@@ -16,8 +16,6 @@ export interface Draft {
   put<K extends Kind>(kind: K, object: ObjectOf[K]): void;
   remove(kind: Kind, id: string): void;
   record(event: Pick<EventRecord, 'action' | 'target' | 'message' | 'attributes'>): void;
-  /** Rewrites the history records that the state buffers. */
-  mapHistory(change: (record: HistoryRecord) => HistoryRecord): void;
 }
 
 /** One subject of a migration. Every manager runs it at the same log index, so it must be deterministic. */
@@ -31,7 +29,7 @@ export interface MigrationStep {
   readonly convert?: { readonly [K in Kind]?: (object: ObjectOf[K]) => ObjectOf[K] };
 }
 
-/** Converts the state of the level before `level`. It never changes after its release, because logs replay it. */
+/** Converts the state of the level before `level`. Each manager saves a snapshot afterwards, so no later release replays it. */
 export interface Migration {
   readonly level: number;
   readonly steps: readonly MigrationStep[];

@@ -1,4 +1,4 @@
-import type { EventRecord, HistoryRecord } from '@skep/model';
+import type { EventRecord } from '@skep/model';
 
 import { KINDS, type Kind, type ObjectOf } from '../objects.ts';
 import type { AnyObject } from '../state.ts';
@@ -10,7 +10,6 @@ export class StateDraft implements Draft {
   readonly nowMs: number;
   readonly hasAuditChain: boolean;
   readonly events: EventRecord[] = [];
-  readonly historyChanges: ((record: HistoryRecord) => HistoryRecord)[] = [];
   readonly #tables: Readonly<Record<Kind, Map<string, AnyObject>>>;
 
   constructor(
@@ -41,10 +40,6 @@ export class StateDraft implements Draft {
 
   record(event: Parameters<Draft['record']>[0]): void {
     this.events.push({ type: 'event', atMs: this.nowMs, severity: 'info', ...event });
-  }
-
-  mapHistory(change: (record: HistoryRecord) => HistoryRecord): void {
-    this.historyChanges.push(change);
   }
 
   migrate(migration: Migration): void {

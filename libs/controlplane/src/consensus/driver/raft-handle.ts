@@ -177,6 +177,8 @@ export interface RaftHandle {
 
 /** When a member takes a snapshot, and what it retains afterwards. */
 export interface SnapshotPolicy {
+  /** A snapshot is due as long as the newest one is older than this log index. */
+  readonly dueIndex?: number | undefined;
   readonly intervalEntries: number;
   /** Log entries that stay in memory for slow followers. */
   readonly keepEntries: number;

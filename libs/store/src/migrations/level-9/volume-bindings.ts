@@ -27,6 +27,10 @@ interface Use {
  */
 export const volumeBindings: MigrationStep = {
   run(draft) {
+    // The audit chain shows that a leader of 0.4.0 has kept the records complete.
+    if (draft.hasAuditChain) {
+      return;
+    }
     const stored = Map.groupBy(draft.list('volume'), ({ name }) => name);
     // A record is better evidence than a task that has ended.
     const isEvidence = ({ task, claim }: Use): boolean =>

@@ -60,7 +60,9 @@ export class Snapshotter {
     const count = logIndex - this.#snapshotIndex;
     const isLong =
       count >= this.#options.intervalEntries || (count > 0 && this.#sinceBytes >= this.#logBytesMax);
-    if (!this.#isRequested && isLong && logIndex >= this.#notBefore) {
+    const { dueIndex = 0 } = this.#options;
+    const isDue = isLong || (this.#snapshotIndex < dueIndex && dueIndex <= logIndex);
+    if (!this.#isRequested && isDue && logIndex >= this.#notBefore) {
       this.#isRequested = true;
       this.#sinceBytes = 0;
       this.#options.requestSnapshot(logIndex);
