@@ -136,10 +136,16 @@ function stubVolumes(volumes: ReadonlyMap<string, Buffer>): void {
     view: (read) => cluster.first.view(read),
     openOnNode: (id, open) => {
       const node = new FakeNode();
+      // The volumes of different nodes hold unrelated data.
+      node.tamper = (records) =>
+        records.map((each) =>
+          each.type === 'summary' ? { ...each, summary: { ...each.summary, dataId: id } } : each,
+        );
       for (const [key, file] of volumes) {
         const [nodeName, name = ''] = key.split('/');
         if (cluster.managers.find(({ nodeId }) => nodeId === id)?.name === nodeName) {
           node.volumes.set(name, treeOf({ file }));
+          node.details.set(name, { dataId: id });
         }
       }
       return node.streams.open(open);
