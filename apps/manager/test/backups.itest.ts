@@ -196,7 +196,9 @@ test('retains the last copy of a lost volume until a user deletes it', async () 
     /newest copy of volume manager-2\/data; use --force/,
   );
   await admin.call('removeBackup', { params, query: { force: true } });
-  expect(readdirSync(dir).filter((name) => !name.startsWith(second))).toEqual(foreign);
+  // The backups of a volume share its packs, so their names have no backup.
+  const others = readdirSync(dir).filter((name) => !name.startsWith(second) && !name.endsWith('.pack'));
+  expect(others).toEqual(foreign);
   expect(await completedBackups()).toMatchObject([{ name: second }]);
   expect(cluster.first.historyAfter(0).at(-1)?.record).toMatchObject({ action: 'backup.remove' });
 });
