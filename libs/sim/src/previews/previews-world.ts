@@ -206,7 +206,7 @@ class PreviewsExtension implements WorldExtension {
         const effect = (): void => disks.of(to.nodeId).stage(to, [PERSONAL_DATA, 1]);
         const workMs = this.#context.random.nextInt(2_000);
         await disks.sessions.call(manager, { nodeId: to.nodeId, workMs, effect });
-        return { labels: {}, needsCommit: true };
+        return { labels: {} };
       },
     };
     const inventoryPorts = { ...volumePorts, connectedNodeIds: () => dispatcher.connectedNodeIds() };

@@ -1,6 +1,6 @@
 import { sleep } from '@skep/io/timers';
 import { SwarmError, formatDurationMs, present } from '@skep/kernel';
-import { isServingTask, type ServiceSpec } from '@skep/model';
+import { isServingTask, type ServiceSpec, type Task } from '@skep/model';
 import {
   advanceSeed,
   isSeedRestored,
@@ -92,6 +92,10 @@ export class PreviewSeeder<C extends Requester> {
     const isResult = (name: string): boolean => name.endsWith(RESULT_SUFFIX);
     switch (phase) {
       case 'planning':
+        if (progress.copied !== undefined) {
+          // The seed has started over.
+          await this.#delete(() => true);
+        }
         await this.#restore();
         return undefined;
       case 'restoring':
@@ -185,14 +189,35 @@ export class PreviewSeeder<C extends Requester> {
 
   async #exec(service: string, step: ScrubStep): Promise<string | undefined> {
     const ports = this.#ports;
-    const { id } = await this.#waitFor(`the start of service ${service}`, START_TIMEOUT_MS, () =>
-      ports.view((tx) => tx.tasksByService(tx.byName('service', service)?.id ?? '').find(isServingTask)),
-    );
+    const { id } = await this.#waitFor(`the start of service ${service}`, START_TIMEOUT_MS, async () => {
+      await this.#restartIfAmbiguous();
+      return ports.view((tx) =>
+        tx.tasksByService(tx.byName('service', service)?.id ?? '').find(isServingTask),
+      );
+    });
     const timeout = new AbortController();
     const cancel = ports.timers.after(STEP_TIMEOUT_MS, () =>
       timeout.abort(new SwarmError('failed_precondition', `the ${step.name} timed out after 1h`)),
     );
     return ports.exec(id, step, AbortSignal.any([this.#job.signal, timeout.signal])).finally(cancel);
+  }
+
+  /** A restore of the cluster can repeat a step on another node. Which copy is right is unknown, so the seed starts over. */
+  async #restartIfAmbiguous(): Promise<void> {
+    const { id } = this.#job.preview;
+    const isAmbiguous = ({ status, desiredState }: Task): boolean =>
+      desiredState === 'running' && status.reason?.code === 'sched.volumeAmbiguous';
+    if (
+      this.#ports.view((tx) =>
+        tx.find('service', 'stack', id).some((each) => tx.hasTask(each.id, isAmbiguous)),
+      )
+    ) {
+      const { phase } = this.#progress();
+      await this.#write((tx) =>
+        advanceSeed(tx, id, phase, { phase: 'planning', groupId: this.#ports.newId() }),
+      );
+      throw new SwarmError('unavailable', 'a volume has copies on several nodes; seeding again');
+    }
   }
 
   /** Removes the stack, so that no container outlasts its phase, and deletes some of the volumes. */
