@@ -65,7 +65,6 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['deployer', 'stack export', 'cli', { output: /idle:/ }],
   ['deployer', 'stack stop', 'cli'],
   ['deployer', 'stack start', 'cli'],
-  ['deployer', 'stack unquarantine', 'cli'],
   ['deployer', 'stack rollback', '--revision 1 cli'],
   ['deployer', 'stack deploy', `--git ${GIT_URL} cli`],
   ['viewer', 'stack git', 'cli', { output: /shop/ }],

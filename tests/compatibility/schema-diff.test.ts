@@ -20,6 +20,7 @@ test.each<[string, z.ZodType, z.ZodType, string[]]>([
   ['a new key in a plain union', extended, z.union([a, b]), ['.more: unknown key']],
   ['a wider range', z.int().min(0).max(9), z.int().min(1).max(8), [': minimum', ': maximum']],
   ['another pattern', z.string().regex(/a+/), z.string().regex(/a/), [': pattern']],
+  ['a loose object that became a record', z.looseObject({}), z.record(z.string(), z.unknown()), []],
   ['another record value', z.record(z.string(), z.int()), z.record(z.string(), z.string()), ['{}: type']],
 ])('response with %s', (_name, sender, receiver, expected) => {
   expect(findRejected(sender, receiver, { io: 'output' })).toEqual(expected);

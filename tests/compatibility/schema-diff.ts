@@ -48,9 +48,11 @@ function compare(sent: Schema, accepted: Schema, path: string, isStrict: boolean
       ] as const
     ).flatMap(([keyword, step]) => {
       const inner = asSchema(accepted[keyword]);
+      // The keys of a JSON object are strings.
+      const unconstrained: Schema = keyword === 'propertyNames' ? { type: 'string' } : {};
       return inner === undefined || sent[keyword] === false
         ? []
-        : compare(asSchema(sent[keyword]) ?? {}, inner, path + step, isStrict);
+        : compare(asSchema(sent[keyword]) ?? unconstrained, inner, path + step, isStrict);
     }),
   ];
 }
