@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { Pool, buildConnector } from 'undici';
+import type { Pool, buildConnector } from 'undici';
 
 /** Well below the 5 s after which a Node.js server closes an idle connection. */
 const IDLE_MAX_MS = 2_000;
@@ -28,18 +28,12 @@ export interface Download extends AsyncIterable<Buffer> {
 
 /** Downloads from one node of the cluster over persistent connections, one for each concurrent request. */
 export class DownloadPool {
-  readonly #pool: Pool;
+  readonly #pool: Promise<Pool>;
   readonly #active = new Set<object>();
 
   /** `addr` is `host:port`. */
   constructor(addr: string, options: DownloadOptions) {
-    this.#pool = new Pool(`https://${addr}`, {
-      connect: verifyingConnector(options),
-      headersTimeout: options.headersTimeoutMs,
-      bodyTimeout: options.bodyTimeoutMs,
-      keepAliveTimeout: IDLE_MAX_MS,
-      keepAliveMaxTimeout: IDLE_MAX_MS,
-    });
+    this.#pool = openPool(addr, options);
   }
 
   /** The number of requests whose response is not consumed or destroyed yet. */
@@ -58,10 +52,12 @@ export class DownloadPool {
     const options = { path, method: 'GET', headers: request.headers, signal, highWaterMark: BUFFER_BYTES };
     const end = (): void => void this.#active.delete(options);
     this.#active.add(options);
-    const { statusCode, headers, body } = await this.#pool.request(options).catch((error: unknown) => {
-      end();
-      throw error;
-    });
+    const { statusCode, headers, body } = await this.#pool
+      .then((pool) => pool.request(options))
+      .catch((error: unknown) => {
+        end();
+        throw error;
+      });
     // The iteration reports the error.
     body.on('error', () => undefined);
     return {
@@ -87,12 +83,27 @@ export class DownloadPool {
 
   /** Aborts the pending requests and closes all connections. */
   destroy(): void {
-    void this.#pool.destroy();
+    this.#pool.then((pool) => pool.destroy()).catch(() => undefined);
   }
 }
 
-function verifyingConnector({ tls, verify, connectTimeoutMs }: DownloadOptions): buildConnector.connector {
-  const connect = buildConnector({
+async function openPool(addr: string, options: DownloadOptions): Promise<Pool> {
+  // It takes several megabytes, which a node does not need until it downloads an image.
+  const { default: undici } = await import('undici');
+  return new undici.Pool(`https://${addr}`, {
+    connect: verifyingConnector(undici.buildConnector, options),
+    headersTimeout: options.headersTimeoutMs,
+    bodyTimeout: options.bodyTimeoutMs,
+    keepAliveTimeout: IDLE_MAX_MS,
+    keepAliveMaxTimeout: IDLE_MAX_MS,
+  });
+}
+
+function verifyingConnector(
+  build: typeof buildConnector,
+  { tls, verify, connectTimeoutMs }: DownloadOptions,
+): buildConnector.connector {
+  const connect = build({
     ...tls,
     rejectUnauthorized: false,
     // A resumed session would not present a certificate.
