@@ -20,7 +20,7 @@ export interface ReleasedContract {
   readonly RunStartFrame: z.ZodType;
   readonly PortForwardStartFrame: z.ZodType;
   readonly Problem: z.ZodType;
-  readonly createClient: (transport: Transport, headers: Readonly<Record<string, string>>) => Client;
+  readonly createClient: (transport: Transport) => Client;
 }
 
 /** Loads a module of a release with Node itself, which is faster than the test runner's loader. */
