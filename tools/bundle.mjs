@@ -1,12 +1,11 @@
 // Bundles one program: node tools/bundle.mjs <agent|manager|cli>. The packages' build scripts call it, and
-// tools/package.mjs calls it for releases. docs/internals/bundles.md describes the output.
-import { chmodSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+// tools/package.mjs calls it for releases.
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { build } from 'esbuild';
-
-import { narrowIndexes } from './bundle/narrow-indexes.mjs';
+import { entryScript, writeArchive } from './bundle/archive.mjs';
+import { compile } from './bundle/compile.mjs';
 import { precomputedOutlines } from './bundle/outlines.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -38,18 +37,17 @@ const CLI_SHEBANG = [
   '[ ! -f "${file%.mjs}-start.mjs" ] || file=${file%.mjs}-start.mjs',
   'exec node -- "$file" "$@"',
 ].join('; ');
-/** Packages in CommonJS need it to load Node's modules. */
-const REQUIRE = "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);";
+const ARCHIVE_FILE = 'modules.mjs';
 
 /**
- * `main` is split into chunks at its dynamic imports. Each of `singleFiles` contains all its code: a thread may be
- * confined to a directory or must not wait for the disk, and users copy swarm.mjs to other machines.
+ * The first of a program's `entries` is its main module. Threads get a script too, because a process of version 0.3.0
+ * or older starts them from these files after an upgrade.
  */
 const PROGRAMS = {
   agent: {
     folder: 'agent',
-    main: { swarmd: 'agent/src/main.ts' },
-    singleFiles: {
+    entries: { swarmd: 'agent/src/main.ts' },
+    threads: {
       'archive-worker': 'libs/oci/src/io/archive/archive-worker.ts',
       'session-thread': 'agent/src/worker/session/session-thread.ts',
       'log-search-worker': 'agent/src/engine/container/logs/search/log-search-worker.ts',
@@ -59,17 +57,23 @@ const PROGRAMS = {
   },
   manager: {
     folder: 'apps/manager',
-    main: { manager: 'apps/manager/src/start.ts' },
-    singleFiles: {
+    entries: {
+      manager: 'apps/manager/src/main.ts',
+      // A manager of version 0.3.0 or older imports this file.
+      'prisma-client': 'apps/manager/src/history/prisma-client.ts',
+    },
+    threads: {
       'raft-thread': 'libs/controlplane/src/consensus/driver/thread/raft-thread.ts',
       'compose-worker': 'libs/controlplane/src/features/stacks/compose-worker.ts',
     },
   },
   cli: {
     folder: 'apps/cli',
-    main: { 'swarm-start': 'apps/cli/src/start.ts' },
-    singleFiles: { swarm: 'apps/cli/src/main.ts', 'machine-gate': 'apps/cli/src/machine/guest-main.ts' },
+    entries: { swarm: 'apps/cli/src/main.ts' },
+    threads: { 'machine-gate': 'apps/cli/src/machine/guest-main.ts' },
     shebang: CLI_SHEBANG,
+    // Users copy swarm.mjs to other machines.
+    isSingleFile: true,
   },
 };
 
@@ -82,55 +86,88 @@ const cliVersion = (version) => ({
     })),
 });
 
+/** Parts of packages that are loaded with the package but not used, and the code that replaces them. */
+const UNUSED = [
+  // A deprecated API with 600 kB of source.
+  [/acme-client\/src\/crypto\/forge\.js$/, ''],
+  // Translations. The English messages are imported separately.
+  [/zod\/v4\/locales\/index\.js$/, 'export {};'],
+  [/@nestjs\/(platform-express\/multer|core\/repl)\/index\.js$/, 'export {};'],
+  // Its `fetch`, WebSocket, caches and mocks are two thirds of its code.
+  [
+    /node_modules\/undici\/index\.js$/,
+    `Object.assign(require('./lib/dispatcher/dispatcher').prototype, require('./lib/api'));
+    module.exports = {
+      Agent: require('./lib/dispatcher/agent'),
+      Pool: require('./lib/dispatcher/pool'),
+      get ProxyAgent() { return require('./lib/dispatcher/proxy-agent'); },
+      buildConnector: require('./lib/core/connect'),
+      errors: require('./lib/core/errors'),
+    };`,
+  ],
+  // It loads Node's `fetch`, which takes 2 MB. The manager logs with pino.
+  [
+    /@nestjs\/common\/services\/utils\/redact\.util\.js$/,
+    "export function createRedactor() { throw new Error('not in the bundle'); }",
+  ],
+];
+
+const withoutUnused = {
+  name: 'without-unused',
+  setup: ({ onLoad }) => UNUSED.forEach(([filter, contents]) => onLoad({ filter }, () => ({ contents }))),
+};
+
 /**
  * Bundles one program into `root`, at the same relative path as in the repository. With a `version` it builds a
- * release, which has the version compiled in, and has no shebang because a wrapper script starts it.
- * @returns the source files of each output file, relative to the repository
+ * release, which is minified, has the version compiled in, and has no shebang because a wrapper script starts it.
+ * @returns the input files
  */
 export async function bundle(name, { root = ROOT, version } = {}) {
-  const { folder, main, singleFiles, shebang = SHEBANG } = PROGRAMS[name];
+  const { folder, entries, threads, shebang = SHEBANG, isSingleFile = false } = PROGRAMS[name];
   const isRelease = version !== undefined;
+  const { modules, entryOf, inputs } = await compile(
+    { main: Object.values(entries)[0], threads: Object.values(threads), isMinified: isRelease },
+    {
+      platform: 'node',
+      target: 'node24',
+      logLevel: 'warning',
+      absWorkingDir: ROOT,
+      external: [...NATIVE, ...OPTIONAL],
+      plugins: [withoutUnused, precomputedOutlines, ...(isRelease ? [cliVersion(version)] : [])],
+      define: isRelease ? { 'process.env.SKEP_BUILD': JSON.stringify(version) } : {},
+    },
+  );
   const outdir = join(root, folder, 'dist');
-  const options = {
-    absWorkingDir: ROOT,
-    outdir,
-    outExtension: { '.js': '.mjs' },
-    bundle: true,
-    format: 'esm',
-    platform: 'node',
-    target: 'node24',
-    // V8 keeps the source in memory. Identifiers stay, because stack traces show them.
-    minifyWhitespace: true,
-    minifySyntax: true,
-    lineLimit: 500,
-    legalComments: 'none',
-    banner: { js: isRelease ? REQUIRE : `${shebang}\n${REQUIRE}` },
-    external: [...NATIVE, ...OPTIONAL],
-    plugins: [narrowIndexes, precomputedOutlines, ...(isRelease ? [cliVersion(version)] : [])],
-    define: isRelease ? { 'process.env.SKEP_BUILD': JSON.stringify(version) } : {},
-    metafile: true,
-    logLevel: 'warning',
-  };
   // Running processes keep reading the old files, so these must not be overwritten.
   rmSync(outdir, { recursive: true, force: true });
-  const results = await Promise.all([
-    build({ ...options, entryPoints: main, splitting: true }),
-    build({ ...options, entryPoints: singleFiles }),
-  ]);
-  const outputs = results.flatMap(({ metafile }) => Object.entries(metafile.outputs));
-  const sources = Object.fromEntries(
-    outputs.map(([path, { inputs }]) => [
-      basename(path),
-      Object.keys(inputs).filter((name) => !name.startsWith('index:')),
-    ]),
-  );
-  if (!isRelease) {
-    writeFileSync(join(outdir, 'sources.json'), JSON.stringify(sources, undefined, 2));
-    Object.keys({ ...main, ...singleFiles }).forEach((entry) =>
-      chmodSync(join(outdir, `${entry}.mjs`), 0o755),
-    );
+  mkdirSync(outdir, { recursive: true });
+  const write = (entry, text) =>
+    writeFileSync(join(outdir, `${entry}.mjs`), isRelease ? text : `${shebang}\n${text}`, {
+      mode: isRelease ? 0o644 : 0o755,
+    });
+  const scripts = Object.entries({ ...entries, ...threads });
+  if (isSingleFile) {
+    for (const [entry, path] of scripts) {
+      const { id } = entryOf(path);
+      const isThread = Object.hasOwn(threads, entry);
+      const { build, text } = writeArchive(isThread ? [modules[id]] : modules);
+      write(entry, entryScript({ build, threads: {} }, isThread ? 0 : id, []) + text);
+      if (!isThread) {
+        // Node.js reads and scans all of its script, which takes a third of the time of a short command.
+        write(`${entry}-start`, entryScript({ file: `${entry}.mjs`, build, threads: {} }, id, []));
+      }
+    }
+  } else {
+    const { build, text } = writeArchive(modules);
+    const ids = Object.entries(threads).map(([entry, path]) => [entry, entryOf(path).id]);
+    const archive = { file: ARCHIVE_FILE, build, threads: Object.fromEntries(ids) };
+    writeFileSync(join(outdir, ARCHIVE_FILE), text);
+    for (const [entry, path] of scripts) {
+      const { id, exports } = entryOf(path);
+      write(entry, entryScript(archive, id, exports));
+    }
   }
-  return sources;
+  return inputs.map((path) => join(ROOT, path));
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

@@ -119,8 +119,7 @@ function copy(from, to) {
 async function stageProgram(root, { version, architecture }) {
   const used = [];
   for (const name of PROGRAMS) {
-    const sources = Object.values(await bundle(name, { root, version }));
-    used.push(...sources.flat().map((path) => join(ROOT, path)));
+    used.push(...(await bundle(name, { root, version })));
   }
   for (const path of DATA) {
     copy(join(ROOT, path), join(root, path));

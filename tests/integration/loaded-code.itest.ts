@@ -7,38 +7,29 @@ import { run } from '@skep/lab';
 
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
-// The hosts inherit the variable, and log each chunk that they load.
+// The hosts inherit the variable, and log each module that they load.
 vi.stubEnv('NODE_DEBUG', 'skep-modules');
 const fixture = new LabFixture({ hosts: 2, managers: 1, readsHistory: false });
 
-/** The libraries and code of optional features. */
+/** The code that does the work of each optional feature. The controllers that wait for its first use are loaded. */
 const FEATURES = {
   agent: {
-    'configuration file': /^agent\/src\/config\/yaml-settings/,
+    builds: /^(agent\/src\/engine\/(dockerfile|build\/solver)|libs\/buildkit|node_modules\/protobufjs)\//,
+    'configuration file': /^node_modules\/yaml\//,
+    domains: /^agent\/src\/proxy\/plan\/middleware-script/,
     'remote Docker API': /^agent\/src\/docker-api\/remote\/tls-listener/,
-    'volume moves': /^agent\/src\/volume\/sync\/sync-worker/,
+    'volume moves': /^agent\/src\/volume\/(sync\/sync-worker|transfer\/transfer-client|replication\/set-)/,
   },
   manager: {
+    backups: /^libs\/controlplane\/src\/features\/backups\/(archive\/|storage-destination)/,
     email: /^node_modules\/nodemailer\//,
-    SOPS: /^node_modules\/age-encryption\//,
+    'Git and stacks': /^(node_modules\/(yaml|age-encryption)\/|libs\/controlplane\/src\/features\/forge\/)/,
     'second factor': /^node_modules\/(@simplewebauthn|otpauth)\//,
     'SSO and ACME': /^node_modules\/(openid-client|oauth4webapi|jose)\//,
   },
 };
-/** Limits for the size of all loaded chunks and threads. */
-const BYTES_MAX = { agent: 7_500_000, manager: 12_500_000 };
-const FOLDERS = { agent: 'agent', manager: 'apps/manager', cli: 'apps/cli' };
-
-/** Returns the source files and the size of the chunks that a log mentions. */
-function loadedIn(log: string, program: keyof typeof FOLDERS): { files: string[]; bytes: number } {
-  const path = new URL(`../../${FOLDERS[program]}/dist/sources.json`, import.meta.url);
-  const sources = JSON.parse(readFileSync(path, 'utf8')) as Record<string, readonly string[]>;
-  const chunks = [...log.matchAll(/^SKEP-MODULES \d+: (\S+) (\d+)$/gm)];
-  return {
-    files: chunks.flatMap(([, name = '']) => sources[name] ?? []),
-    bytes: chunks.reduce((sum, [, , size]) => sum + Number(size), 0),
-  };
-}
+/** Limits for the source of all loaded modules. */
+const BYTES_MAX = { agent: 4_300_000, manager: 8_500_000 };
 
 async function createService(name: string): Promise<void> {
   await fixture.dockerOk(
@@ -66,26 +57,26 @@ test('a cluster that only runs a service loads no optional feature', async () =>
     manager: join(fixture.lab.host('h1').paths.dataRoot, 'log/manager.log'),
   };
   for (const program of ['agent', 'manager'] as const) {
-    const { files, bytes } = loadedIn(readFileSync(logs[program], 'utf8'), program);
-    expect(files).toContain('libs/model/src/service.ts');
+    const loaded = [...readFileSync(logs[program], 'utf8').matchAll(/^SKEP-MODULES \d+: (\S+) (\d+)$/gm)];
+    const names = loaded.map(([, name = '']) => name);
+    expect(names).toContain('node_modules/zod/index.js');
     for (const [feature, pattern] of Object.entries(FEATURES[program])) {
       expect
         .soft(
-          files.filter((name) => pattern.test(name)),
+          names.filter((name) => pattern.test(name)),
           feature,
         )
         .toEqual([]);
     }
-    expect(bytes).toBeLessThan(BYTES_MAX[program]);
+    expect(loaded.reduce((bytes, [, , size]) => bytes + Number(size), 0)).toBeLessThan(BYTES_MAX[program]);
   }
 });
 
-test('"swarm service ls" loads no API schemas and no HTTP library', async () => {
+test('"swarm service ls" loads no schemas, texts or HTTP library', async () => {
   await createService('listed');
   const host = `unix://${fixture.lab.host('h1').paths.apiSocket}`;
   const { stdout, stderr } = await run([SWARM_CLI, '--host', host, 'service', 'ls'], { env: process.env });
   expect(stdout).toContain('listed');
-  const { files } = loadedIn(stderr, 'cli');
-  expect(files).toContain('libs/contract/src/shape.ts');
-  expect(files.filter((path) => /undici|contract\/src\/endpoints\.ts/.test(path))).toEqual([]);
+  expect(stderr).toContain('libs/contract/src/shape.ts');
+  expect(stderr).not.toMatch(/node_modules\/(?!commander)|reasons\/src\/en\.ts/);
 });

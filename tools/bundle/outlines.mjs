@@ -31,7 +31,7 @@ async function outlinesSource(path) {
     export const outlineOf = (operation) => OPERATIONS[operation]();`;
 }
 
-/** Replaces libs/contract/src/outline.ts with its results, so that a REST client does not build the API's schemas. */
+/** Replaces libs/contract/src/outline.ts with its results, so that a REST client needs no schemas. */
 export const precomputedOutlines = {
   name: 'precomputed-outlines',
   setup: ({ onLoad }) =>

@@ -20,8 +20,8 @@ import { createProgram } from './program.ts';
 import { renderTable } from './terminal/output.ts';
 import { EXAMPLES } from './testing/examples.ts';
 
-describe('the command line', async () => {
-  const program = await createProgram();
+describe('the command line', () => {
+  const program = createProgram();
 
   test('has the expected top-level commands', () => {
     const names = program.commands.map((command) => command.name());
@@ -45,7 +45,7 @@ describe('the command line', async () => {
       expect(words.slice(0, names.length)).toEqual(names);
       const command = names.reduce<Command | undefined>(
         (at, name) => at?.commands.find((each) => each.name() === name),
-        program,
+        createProgram(),
       );
       const known = new Set(command?.options.flatMap(({ long, short }) => [long, short]));
       const flags = words

@@ -13,7 +13,7 @@ import { sanitize, sanitizeLine } from './terminal/sanitize.ts';
 export async function runCommandLine(argv: readonly string[]): Promise<number> {
   let exitCodeOf: Command['exitCodeOf'];
   try {
-    const program = (await createProgram(argv)).hook('preSubcommand', (_program, command) => {
+    const program = createProgram(argv).hook('preSubcommand', (_program, command) => {
       exitCodeOf = command instanceof Command ? command.exitCodeOf : undefined;
     });
     await program.parseAsync([...argv], { from: 'user' });

@@ -17,6 +17,7 @@ function failUnfinished(): void {
 
 allowSlowAddresses();
 process.once('beforeExit', failUnfinished);
+// The bundle has no top-level await.
 void runCommandLine(process.argv.slice(2)).then((code) => {
   process.off('beforeExit', failUnfinished);
   process.exitCode = code;

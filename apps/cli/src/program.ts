@@ -1,7 +1,53 @@
+import { registerAccess } from './commands/access.ts';
+import { registerAudit } from './commands/audit/audit.ts';
+import { registerBuild } from './commands/build/build.ts';
+import { registerBuilds } from './commands/build/builds.ts';
+import { registerCertificate } from './commands/certificate/certificate.ts';
+import { registerCluster } from './commands/cluster/cluster.ts';
+import { registerRecovery } from './commands/cluster/recovery.ts';
+import { registerSettings } from './commands/cluster/settings.ts';
 import { Command } from './commands/command.ts';
+import { registerCompletion } from './commands/completion.ts';
+import { registerContext } from './commands/context.ts';
+import { registerCp } from './commands/cp/cp.ts';
+import { registerDeployment } from './commands/deployment.ts';
+import { registerDocker } from './commands/docker/docker.ts';
+import { registerDomain } from './commands/domain.ts';
+import { registerEngine } from './commands/engine/engine.ts';
+import { registerFloatingIp } from './commands/floating-ip.ts';
+import { registerHeartbeat } from './commands/heartbeat.ts';
+import { registerMachine } from './commands/machine/machine.ts';
+import { registerMigrate } from './commands/migrate.ts';
+import { registerNetwork } from './commands/network.ts';
+import { registerNode } from './commands/node/node.ts';
+import { registerRebalance } from './commands/node/rebalance.ts';
+import { registerNotification } from './commands/notification.ts';
+import { registerPayload } from './commands/payload/payload.ts';
+import { registerSops, registerVault } from './commands/payload/secret-sources.ts';
+import { registerPortForward } from './commands/port-forward/port-forward.ts';
+import { registerPreview } from './commands/preview/preview.ts';
+import { registerProject } from './commands/project/project.ts';
+import { addAllProjects } from './commands/project/scope.ts';
+import { registerProxy } from './commands/proxy.ts';
+import { registerRegistry } from './commands/registry.ts';
+import { registerSchedule } from './commands/schedule/schedule.ts';
+import { registerService } from './commands/service/service.ts';
+import { registerSilence } from './commands/silence.ts';
+import { registerSso } from './commands/sso.ts';
+import { registerStack } from './commands/stack/stack.ts';
+import { registerTemplate } from './commands/stack/template-catalog.ts';
+import { registerSystem } from './commands/system/system.ts';
+import { registerExec } from './commands/task/exec.ts';
+import { registerLogs } from './commands/task/logs.ts';
+import { registerRun } from './commands/task/run.ts';
+import { registerTask } from './commands/task/task.ts';
+import { registerUpgrade } from './commands/upgrade/upgrade.ts';
+import { registerVolume } from './commands/volume/volume.ts';
+import { registerWhy } from './commands/why/why.ts';
 import { allowBooleanValues } from './usage/boolean-flags.ts';
 import { GENERAL_HELP } from './usage/general-help.ts';
 import { convertUsageErrors } from './usage/usage.ts';
+import { checkValues } from './usage/values.ts';
 import { VERSION } from './version.ts';
 
 /** Aliases that every command group accepts for its subcommands. */
@@ -11,7 +57,7 @@ const SUBCOMMAND_ALIASES: Readonly<Record<string, string>> = { ls: 'list', rm: '
  * Builds the command tree, which is also the source for completion and the reference pages. With `argv`, it builds only
  * the part that this command line needs.
  */
-export async function createProgram(argv: readonly string[] = []): Promise<Command> {
+export function createProgram(argv: readonly string[] = []): Command {
   const program = new Command('swarm')
     .description('Skep: deploy services to a cluster of hosts')
     .option(
@@ -27,7 +73,7 @@ export async function createProgram(argv: readonly string[] = []): Promise<Comma
     .addHelpText('after', GENERAL_HELP);
   program.nextWords = withoutGlobalOptions(program, argv);
   if (!['-v', '--version'].includes(program.nextWords[0] ?? '')) {
-    await addCommands(program);
+    addCommands(program);
   }
   configureParsing(program);
   return program;
@@ -42,67 +88,56 @@ function withoutGlobalOptions(program: Command, words: readonly string[]): reado
     : words;
 }
 
-/** Each dynamic import is a chunk of the bundle, so a command does not load the others. */
-async function addCommands(program: Command): Promise<void> {
-  const needed = program.neededOf({
-    'init join leave join-token ca info': async () =>
-      (await import('./commands/cluster/cluster.ts')).registerCluster(program),
-    update: async () => (await import('./commands/cluster/settings.ts')).registerSettings(program),
-    'unlock-key unlock backup restore': async () =>
-      (await import('./commands/cluster/recovery.ts')).registerRecovery(program),
-    node: async () => (await import('./commands/node/node.ts')).registerNode(program),
-    rebalance: async () => (await import('./commands/node/rebalance.ts')).registerRebalance(program),
-    service: async () => (await import('./commands/service/service.ts')).registerService(program),
-    schedule: async () => (await import('./commands/schedule/schedule.ts')).registerSchedule(program),
-    stack: async () => (await import('./commands/stack/stack.ts')).registerStack(program),
-    deployment: async () => (await import('./commands/deployment.ts')).registerDeployment(program),
-    preview: async () => (await import('./commands/preview/preview.ts')).registerPreview(program),
-    template: async () => (await import('./commands/stack/template-catalog.ts')).registerTemplate(program),
-    'task ps': async () => (await import('./commands/task/task.ts')).registerTask(program),
-    secret: async () => (await import('./commands/payload/payload.ts')).registerPayload(program, 'secret'),
-    config: async () => (await import('./commands/payload/payload.ts')).registerPayload(program, 'config'),
-    sops: async () => (await import('./commands/payload/secret-sources.ts')).registerSops(program),
-    vault: async () => (await import('./commands/payload/secret-sources.ts')).registerVault(program),
-    domain: async () => (await import('./commands/domain.ts')).registerDomain(program),
-    proxy: async () => (await import('./commands/proxy.ts')).registerProxy(program),
-    'floating-ip': async () => (await import('./commands/floating-ip.ts')).registerFloatingIp(program),
-    network: async () => (await import('./commands/network.ts')).registerNetwork(program),
-    certificate: async () =>
-      (await import('./commands/certificate/certificate.ts')).registerCertificate(program),
-    registry: async () => (await import('./commands/registry.ts')).registerRegistry(program),
-    notification: async () => (await import('./commands/notification.ts')).registerNotification(program),
-    silence: async () => (await import('./commands/silence.ts')).registerSilence(program),
-    heartbeat: async () => (await import('./commands/heartbeat.ts')).registerHeartbeat(program),
-    'container image': async () => (await import('./commands/engine/engine.ts')).registerEngine(program),
-    'volume recover': async () => (await import('./commands/volume/volume.ts')).registerVolume(program),
-    build: async () => (await import('./commands/build/build.ts')).registerBuild(program),
-    builds: async () => (await import('./commands/build/builds.ts')).registerBuilds(program),
-    logs: async () => (await import('./commands/task/logs.ts')).registerLogs(program, 'any'),
-    why: async () => (await import('./commands/why/why.ts')).registerWhy(program),
-    exec: async () => (await import('./commands/task/exec.ts')).registerExec(program),
-    run: async () => (await import('./commands/task/run.ts')).registerRun(program),
-    'port-forward': async () =>
-      (await import('./commands/port-forward/port-forward.ts')).registerPortForward(program),
-    cp: async () => (await import('./commands/cp/cp.ts')).registerCp(program),
-    'events top system version doctor': async () =>
-      (await import('./commands/system/system.ts')).registerSystem(program),
-    upgrade: async () => (await import('./commands/upgrade/upgrade.ts')).registerUpgrade(program),
-    migrate: async () => (await import('./commands/migrate.ts')).registerMigrate(program),
-    'project role': async () => (await import('./commands/project/project.ts')).registerProject(program),
-    'user token setup-link': async () => (await import('./commands/access.ts')).registerAccess(program),
-    sso: async () => (await import('./commands/sso.ts')).registerSso(program),
-    audit: async () => (await import('./commands/audit/audit.ts')).registerAudit(program),
-    docker: async () => (await import('./commands/docker/docker.ts')).registerDocker(program),
-    'context login logout': async () => (await import('./commands/context.ts')).registerContext(program),
-    machine: async () => (await import('./commands/machine/machine.ts')).registerMachine(program),
+function addCommands(program: Command): void {
+  program.addSubcommands({
+    'init join leave join-token ca info': () => registerCluster(program),
+    update: () => registerSettings(program),
+    'unlock-key unlock backup restore': () => registerRecovery(program),
+    node: () => registerNode(program),
+    rebalance: () => registerRebalance(program),
+    service: () => registerService(program),
+    schedule: () => registerSchedule(program),
+    stack: () => registerStack(program),
+    deployment: () => registerDeployment(program),
+    preview: () => registerPreview(program),
+    template: () => registerTemplate(program),
+    'task ps': () => registerTask(program),
+    secret: () => registerPayload(program, 'secret'),
+    config: () => registerPayload(program, 'config'),
+    sops: () => registerSops(program),
+    vault: () => registerVault(program),
+    domain: () => registerDomain(program),
+    proxy: () => registerProxy(program),
+    'floating-ip': () => registerFloatingIp(program),
+    network: () => registerNetwork(program),
+    certificate: () => registerCertificate(program),
+    registry: () => registerRegistry(program),
+    notification: () => registerNotification(program),
+    silence: () => registerSilence(program),
+    heartbeat: () => registerHeartbeat(program),
+    'container image': () => registerEngine(program),
+    'volume recover': () => registerVolume(program),
+    build: () => registerBuild(program),
+    builds: () => registerBuilds(program),
+    logs: () => registerLogs(program, 'any'),
+    why: () => registerWhy(program),
+    exec: () => registerExec(program),
+    run: () => registerRun(program),
+    'port-forward': () => registerPortForward(program),
+    cp: () => registerCp(program),
+    'events top system version doctor': () => registerSystem(program),
+    upgrade: () => registerUpgrade(program),
+    migrate: () => registerMigrate(program),
+    'project role': () => registerProject(program),
+    'user token setup-link': () => registerAccess(program),
+    sso: () => registerSso(program),
+    audit: () => registerAudit(program),
+    docker: () => registerDocker(program),
+    'context login logout': () => registerContext(program),
+    machine: () => registerMachine(program),
     // Without a name, because it needs all other commands.
-    '': async () => (await import('./commands/completion.ts')).registerCompletion(program),
+    '': () => registerCompletion(program),
   });
-  for (const register of needed) {
-    await register();
-  }
-  (await import('./commands/project/scope.ts')).addAllProjects(program);
-  (await import('./usage/values.ts')).checkValues(program);
 }
 
 function configureParsing(program: Command): void {
@@ -121,6 +156,8 @@ function configureParsing(program: Command): void {
     }
     group.enablePositionalOptions();
   }
+  addAllProjects(program);
+  checkValues(program);
   allowBooleanValues(program);
   convertUsageErrors(program);
 }

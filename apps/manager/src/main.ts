@@ -1,3 +1,5 @@
+// Native code is outside the bundle, so an upgrade could replace it before its first use.
+import '@node-rs/argon2';
 import 'reflect-metadata';
 
 import { randomBytes } from 'node:crypto';

@@ -2,7 +2,14 @@ import { SwarmError, VERSION, tryParseJson } from '@skep/kernel';
 
 import { followPages } from './all-pages.ts';
 import { API_PREFIX } from './api-prefix.ts';
-import type { BodyOf, Operation, ParamsOf, QueryOf, ResponseOf } from './endpoints.ts';
+import {
+  ENDPOINTS,
+  type BodyOf,
+  type Operation,
+  type ParamsOf,
+  type QueryOf,
+  type ResponseOf,
+} from './endpoints.ts';
 import { outlineOf, type Outline } from './outline.ts';
 import { checkMessage } from './parse-message.ts';
 import type { Endpoint, Method } from './schemas/endpoint.ts';
@@ -145,11 +152,7 @@ function toQueryString(query: Readonly<Record<string, unknown>>): string {
   return text === '' ? '' : `?${text}`;
 }
 
-async function fromHttpResponse(
-  operation: Operation,
-  endpoint: Outline,
-  response: HttpResponse,
-): Promise<unknown> {
+function fromHttpResponse(operation: Operation, endpoint: Outline, response: HttpResponse): unknown {
   if (response.status < 200 || response.status > 299) {
     throw fromProblem(response.status, tryParseJson(response.body));
   }
@@ -163,7 +166,6 @@ async function fromHttpResponse(
     return excerpt === body ? known : body;
   }
   // Only the schema can distinguish a response of a newer manager from an invalid one.
-  const { ENDPOINTS } = await import('./endpoints.ts');
   const { response: schema }: Endpoint = ENDPOINTS[operation];
   checkMessage(schema, excerpt, 'response from the manager');
   return body;

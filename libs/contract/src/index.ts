@@ -102,7 +102,6 @@ export {
 } from './sockets/logs.ts';
 export { HostStatus } from './host-status.ts';
 export { checkMessage, parseMessage } from './parse-message.ts';
-export { outlineOf } from './outline.ts';
 export { toOpenApi } from './openapi.ts';
 export {
   MASKED_VALUE,

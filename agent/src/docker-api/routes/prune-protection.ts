@@ -1,4 +1,4 @@
-import type { ServiceView } from '@skep/contract';
+import { type ServiceView } from '@skep/contract';
 import { imagesOf, liveSpecs, retainedSpecs } from '@skep/model';
 import { familiarReference, parseReferenceParts } from '@skep/oci';
 

@@ -2,10 +2,10 @@ import { Command as BaseCommand, Option, type ParseOptionsResult } from 'command
 
 import type { Connection } from '../connection/connection.ts';
 import { print, printObjects, type ListOptions } from '../terminal/output.ts';
-import type { CommandContext } from './project/scope.ts';
+import { contextOf, type CommandContext } from './project/scope.ts';
 
 /** Functions that add subcommands, by the names of those subcommands and in the order of the help. */
-type Subcommands<Result> = Readonly<Record<string, () => Result>>;
+type Subcommands = Readonly<Record<string, () => void>>;
 
 /** A commander command with usage examples, and the flags and actions that commands share. Its subcommands are of this class too. */
 export class Command extends BaseCommand {
@@ -22,16 +22,14 @@ export class Command extends BaseCommand {
     return command;
   }
 
-  /** Selects the subcommands that {@link nextWords} needs. Help and the suggestions for an unknown name need all. */
-  neededOf<Result>(subcommands: Subcommands<Result>): (() => Result)[] {
+  /**
+   * Adds the subcommands that {@link nextWords} needs, so that the bundle does not load the others. Help and the
+   * suggestions for an unknown name need all.
+   */
+  addSubcommands(subcommands: Subcommands): void {
     const all = Object.entries(subcommands);
     const named = all.filter(([names]) => names.match(/\S+/g)?.some((name) => name === this.nextWords[0]));
-    return (named.length === 0 ? all : named).map(([, register]) => register);
-  }
-
-  /** Adds only the needed subcommands, because building their flags takes time. */
-  addSubcommands(subcommands: Subcommands<void>): void {
-    for (const register of this.neededOf(subcommands)) {
+    for (const [, register] of named.length === 0 ? all : named) {
       register();
     }
   }
@@ -98,10 +96,7 @@ export class Command extends BaseCommand {
 
   /** Sets the action of a command that uses the connection that the global flags select. */
   handle<O>(handler: (call: CommandContext<O>) => Promise<void>): this {
-    return this.action(async () => {
-      const { contextOf } = await import('./project/scope.ts');
-      await handler((await contextOf(this)) as CommandContext<O>);
-    });
+    return this.action(async () => handler((await contextOf(this)) as CommandContext<O>));
   }
 
   /** Sets an action that removes the named objects in order and prints each name. It stops at the first error. */

@@ -249,7 +249,9 @@ async function swarm(...args: string[]): Promise<string> {
       );
     }),
   });
-  await (await createProgram()).exitOverride().parseAsync(['node', 'swarm', ...args]);
+  await createProgram()
+    .exitOverride()
+    .parseAsync(['node', 'swarm', ...args]);
   return printed;
 }
 

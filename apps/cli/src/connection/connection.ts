@@ -7,11 +7,11 @@ import { WebSocket } from 'ws';
 
 import {
   API_PREFIX,
+  ENDPOINTS,
   PROJECT_HEADER,
   Problem,
   createClient,
   fromProblem,
-  outlineOf,
   toHttpRequest,
   type Client,
   type Operation,
@@ -133,7 +133,7 @@ export function connect(
     return parseHostResponse(response.statusCode, await response.body.text());
   };
   const bytes: Connection['bytes'] = async (operation, { body, ...input }) => {
-    const { method, path, headers: common } = toHttpRequest(outlineOf(operation), input, headers);
+    const { method, path, headers: common } = toHttpRequest(ENDPOINTS[operation], input, headers);
     const content = body && { body, headers: { ...common, 'content-type': 'application/octet-stream' } };
     const response = await send(path, { method, headers: common, ...content });
     if (response.statusCode >= 400) {

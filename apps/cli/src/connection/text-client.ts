@@ -1,10 +1,14 @@
-import type { AgentOptions, ClientRequest, IncomingHttpHeaders, RequestOptions } from 'node:http';
+import {
+  Agent,
+  request,
+  type AgentOptions,
+  type ClientRequest,
+  type IncomingHttpHeaders,
+  type RequestOptions,
+} from 'node:http';
 import { Agent as TlsAgent, request as tlsRequest } from 'node:https';
 
 import type { Target } from './target.ts';
-
-// An import evaluates the module's `WebSocket` getter, which loads Node's `fetch` and takes a fifth of a command's time.
-const { Agent, request } = process.getBuiltinModule('node:http');
 
 /** Shorter than the idle timeout of Node's servers, so that a request does not meet a closing connection. */
 const IDLE_MS = 4_000;

@@ -3,7 +3,7 @@ import type { Command, Option } from 'commander';
 import { createProgram } from '../program.ts';
 import { allCommands, pathOf, visibleCommands, visibleOptions } from '../usage/tree.ts';
 
-const PROGRAM = await createProgram();
+const PROGRAM = createProgram();
 
 /** `swarm` where a command can start, and the quote before it, if any. This excludes `docker swarm` and prose. */
 const START = /(?:^\s*|[|;&(]\s*|[$:-] +|\b(?:sudo|\w+=\S*|ssh \S+) +|(["']))swarm(?= \S)/g;

@@ -205,17 +205,17 @@ function renderPage(program: Command): string {
   return `${sections.join('\n\n')}\n`;
 }
 
-test('docs/reference/cli.md matches the command tree', async () => {
+test('docs/reference/cli.md matches the command tree', () => {
   const path = new URL('../../../../docs/reference/cli.md', import.meta.url);
-  const page = renderPage(await createProgram());
+  const page = renderPage(createProgram());
   if (process.env['UPDATE_GOLDEN'] === '1') {
     writeFileSync(path, page);
   }
   expect(readFileSync(path, 'utf8'), `run ${UPDATE}`).toBe(page);
 });
 
-test('every command has an example', async () => {
-  const paths = commandsBelow(await createProgram())
+test('every command has an example', () => {
+  const paths = commandsBelow(createProgram())
     .filter((command) => !isGroup(command))
     .map(pathOf);
   expect(Object.keys(EXAMPLES).sort()).toEqual(paths.sort());

@@ -12,7 +12,7 @@ test.each([
   ['exec web rm -- -l', 'web rm -- -l'],
   ['run web -- -- ls', 'web -- ls'],
 ])('"%s" has the arguments "%s"', async (line, expected) => {
-  const program = await createProgram();
+  const program = createProgram();
   let received = '';
   for (const command of allCommands(program).filter(({ commands }) => commands.length === 0)) {
     command.action(() => {

@@ -105,7 +105,7 @@ function valuesOf(option: Option): readonly [good: string, bad: string] | undefi
 const runs: string[] = [];
 
 /** A command tree whose actions only record that they ran. */
-const STUBBED = await createProgram();
+const STUBBED = createProgram();
 const isGroup = ({ commands, registeredArguments }: Command): boolean =>
   commands.length > 0 && registeredArguments.length === 0;
 for (const command of allCommands(STUBBED).filter((each) => !isGroup(each))) {
@@ -213,10 +213,10 @@ describe('usage errors', () => {
     expect(code).toBe(2);
   });
 
-  test('boolean flags accept true and false, as in Docker', async () => {
+  test('boolean flags accept true and false, as in Docker', () => {
     const seen: unknown[] = [];
     for (const argv of [['--detach=false'], ['--detach=true'], ['--detach'], ['--wait'], []]) {
-      const program = await createProgram();
+      const program = createProgram();
       const rm = allCommands(program).find((command) => pathOf(command) === 'service rm');
       rm?.action((_names: unknown, options: { detach?: boolean }) => {
         seen.push(options.detach);
@@ -226,8 +226,8 @@ describe('usage errors', () => {
     expect(seen).toEqual([false, true, true, undefined, undefined]);
   });
 
-  test("flags after the image belong to the container's command", async () => {
-    const program = await createProgram();
+  test("flags after the image belong to the container's command", () => {
+    const program = createProgram();
     let received: unknown;
     const create = allCommands(program).find((command) => pathOf(command) === 'service create');
     create?.action((_image: unknown, argv: unknown) => {

@@ -1,6 +1,15 @@
 import { defined, unwrap } from '@skep/kernel';
-import type * as Undici from 'undici';
-import type { Dispatcher, request, upgrade } from 'undici';
+// The bundles contain only these parts of undici. tools/bundle.mjs lists them.
+import {
+  Agent,
+  Pool,
+  ProxyAgent,
+  buildConnector,
+  errors,
+  type Dispatcher,
+  type request,
+  type upgrade,
+} from 'undici';
 
 import { parseProxy, proxyFor, withoutCredentials, type ProxySettings } from './proxy.ts';
 
@@ -13,8 +22,7 @@ const SLOW_ADDRESS_TIMEOUT_MS = 5_000;
 export type PoolResponse = Dispatcher.ResponseData;
 type RequestOptions = Omit<NonNullable<Parameters<typeof request<null>>[1]>, 'dispatcher'>;
 type UpgradeOptions = Omit<NonNullable<Parameters<typeof upgrade>[1]>, 'dispatcher'>;
-type Connector = Undici.buildConnector.connector;
-type Library = typeof Undici.default;
+type Connector = buildConnector.connector;
 
 /** 0 disables a timeout. The default of both is 5 minutes. */
 interface Timeouts {
@@ -45,36 +53,43 @@ interface RemoteOptions {
 
 /** An HTTP client with persistent connections. It does not follow redirects or read the environment. */
 export class HttpPool {
-  readonly #createDirect: (undici: Library) => Dispatcher;
+  readonly #direct: Dispatcher;
   readonly #remote: RemoteOptions | undefined;
-  /** By the address of their proxy. */
-  readonly #dispatchers = new Map<string | undefined, Dispatcher>();
-  #loading: Promise<Library> | undefined;
-  #isClosed = false;
+  readonly #proxied = new Map<string, ProxyAgent>();
 
-  private constructor(createDirect: (undici: Library) => Dispatcher, remote?: RemoteOptions) {
-    this.#createDirect = createDirect;
+  private constructor(direct: Dispatcher, remote?: RemoteOptions) {
+    this.#direct = direct;
     this.#remote = remote;
   }
 
   /** For Skep's own APIs, on a unix socket or over TCP. */
   static direct({ socketPath, ca, ...timeouts }: DirectOptions): HttpPool {
-    return new HttpPool(({ Agent }) => new Agent({ ...timeouts, connect: defined({ socketPath, ca }) }));
+    return new HttpPool(new Agent({ ...timeouts, connect: defined({ socketPath, ca }) }));
   }
 
   /** For servers outside the cluster, which may be behind a proxy or a slow link. */
   static remote(options: RemoteOptions): HttpPool {
-    return new HttpPool((undici) => remoteAgent(undici, options), options);
+    const connect = retryingSlowly(tlsOf(options));
+    const checked: Connector = (target, callback) => {
+      options
+        .checkHost(target.hostname)
+        .then(() => connect(target, callback))
+        .catch((error: unknown) => callback(error as Error, null));
+    };
+    return new HttpPool(new Agent({ connections: options.connections, connect: checked }), options);
   }
 
   /** The caller must read or dump the response body. @throws SwarmError `invalid_argument` for an invalid proxy URL. */
   async request(url: string, options: RequestOptions = {}): Promise<PoolResponse> {
-    const method = options.method ?? 'GET';
-    return this.#dispatch(url, (dispatcher) => dispatcher.request({ ...options, ...targetOf(url), method }));
+    return this.#dispatcherFor(url).request({
+      ...options,
+      ...targetOf(url),
+      method: options.method ?? 'GET',
+    });
   }
 
   async upgrade(url: string, options: UpgradeOptions): Promise<Dispatcher.UpgradeData> {
-    return this.#dispatch(url, (dispatcher) => dispatcher.upgrade({ ...options, ...targetOf(url) }));
+    return this.#dispatcherFor(url).upgrade({ ...options, ...targetOf(url) });
   }
 
   /** Returns the proxy for `url` without its credentials, for error messages. */
@@ -85,48 +100,24 @@ export class HttpPool {
 
   /** Waits for the pending requests, then closes all connections. */
   async close(): Promise<void> {
-    await Promise.all((await this.#retire()).map((each) => each.close()));
+    await Promise.all([this.#direct, ...this.#proxied.values()].map((each) => each.close()));
   }
 
   /** Aborts the pending requests and closes all connections. */
   async destroy(): Promise<void> {
-    await Promise.all((await this.#retire()).map((each) => each.destroy()));
+    await Promise.all([this.#direct, ...this.#proxied.values()].map((each) => each.destroy()));
   }
 
-  /** Rejects further requests, and returns the dispatchers once the earlier requests have reached them. */
-  async #retire(): Promise<readonly Dispatcher[]> {
-    this.#isClosed = true;
-    await this.#loading;
-    return [...this.#dispatchers.values()];
-  }
-
-  async #dispatch<T>(url: string, send: (dispatcher: Dispatcher) => Promise<T>): Promise<T> {
-    if (this.#isClosed) {
-      throw new Error('the HTTP client is closed');
-    }
-    // It takes longer to load than most commands of the CLI take to run.
-    const undici = await (this.#loading ??= import('undici').then((library) => library.default));
+  #dispatcherFor(url: string): Dispatcher {
     const remote = this.#remote;
     const address = remote && proxyFor(new URL(url), remote.proxies);
-    const dispatcher =
-      this.#dispatchers.get(address) ??
-      (remote === undefined || address === undefined
-        ? this.#createDirect(undici)
-        : proxyAgent(undici, unwrap(parseProxy(address)), remote));
-    this.#dispatchers.set(address, dispatcher);
-    return send(dispatcher);
+    if (remote === undefined || address === undefined) {
+      return this.#direct;
+    }
+    const agent = this.#proxied.get(address) ?? proxyAgent(unwrap(parseProxy(address)), remote);
+    this.#proxied.set(address, agent);
+    return agent;
   }
-}
-
-function remoteAgent(undici: Library, options: RemoteOptions): Dispatcher {
-  const connect = retryingSlowly(undici, tlsOf(options));
-  const checked: Connector = (target, callback) => {
-    options
-      .checkHost(target.hostname)
-      .then(() => connect(target, callback))
-      .catch((error: unknown) => callback(error as Error, null));
-  };
-  return new undici.Agent({ connections: options.connections, connect: checked });
 }
 
 function targetOf(url: string): { readonly origin: string; readonly path: string } {
@@ -143,7 +134,7 @@ function tlsOf({ ca, isInsecure }: Pick<RemoteOptions, 'ca' | 'isInsecure'>): Tl
   return defined({ ca: ca && [...ca], rejectUnauthorized: isInsecure ? false : undefined });
 }
 
-function proxyAgent({ Pool, ProxyAgent }: Library, proxy: URL, options: RemoteOptions): Dispatcher {
+function proxyAgent(proxy: URL, options: RemoteOptions): ProxyAgent {
   return new ProxyAgent({
     uri: proxy.href,
     connections: options.connections,
@@ -162,7 +153,7 @@ function proxyAgent({ Pool, ProxyAgent }: Library, proxy: URL, options: RemoteOp
  * Connects to the first address of a name that responds. The first round has short timeouts, so a broken IPv6 route costs
  * little. The second round allows for a slow link or a lost packet.
  */
-function retryingSlowly({ buildConnector, errors }: Library, tls: TlsOptions): Connector {
+function retryingSlowly(tls: TlsOptions): Connector {
   const connector = (timeout: number, autoSelectFamilyAttemptTimeout: number): Connector =>
     buildConnector({ ...tls, timeout, autoSelectFamilyAttemptTimeout });
   const fast = connector(CONNECT_TIMEOUT_MS, ADDRESS_TIMEOUT_MS);

@@ -30,7 +30,7 @@ async function run(...argv: string[]): Promise<{ stderr: string; stdout: string;
   ];
   const before = process.exitCode;
   try {
-    await (await createProgram()).parseAsync(['image', 'push', ...argv], { from: 'user' });
+    await createProgram().parseAsync(['image', 'push', ...argv], { from: 'user' });
     return { stderr, stdout, code: process.exitCode };
   } finally {
     process.exitCode = before;

@@ -108,8 +108,8 @@ test.each([
   ['swarm --project staging stack dep', 'deploy'],
   ['swarm --project = staging stack ls --all', '--all-projects'],
   ['swarm --project st', ''],
-])('completion of %s', async (words, expected) => {
+])('completion of %s', (words, expected) => {
   const call = `COMP_WORDS=(${words}); COMP_CWORD=${String(words.split(' ').length - 1)}; _swarm; echo "\${COMPREPLY[@]}"`;
-  const input = `${renderCompletion(await createProgram())}\n${call}`;
+  const input = `${renderCompletion(createProgram())}\n${call}`;
   expect(execFileSync('bash', { input, encoding: 'utf8' }).trim()).toBe(expected);
 });

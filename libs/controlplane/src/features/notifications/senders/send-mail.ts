@@ -5,6 +5,7 @@ import { domainToASCII } from 'node:url';
 import { withTimeout } from '@skep/io/timers';
 import { SwarmError, errorMessage, formatHostPort } from '@skep/kernel';
 import type { MailDestination } from '@skep/model';
+import { createTransport } from 'nodemailer';
 
 import type { ChannelCredentials } from '../../../cluster/credentials/channel-credentials.ts';
 import type { Message } from '../message.ts';
@@ -21,7 +22,6 @@ export async function sendMail(
   const { host, port, security, username, from, to, caPem } = destination;
   const address = await resolveHost(host, egress);
   const name = greetingName(hostname(), from);
-  const { createTransport } = await import('nodemailer');
   const transport = createTransport({
     name,
     // Resolved above, so that the connection uses the address that was checked.
