@@ -12,6 +12,7 @@ import {
   readdirSync,
   renameSync,
   rmSync,
+  writeFileSync,
 } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -36,6 +37,8 @@ const SOURCES = [
   'tools',
   'tsconfig.base.json',
 ];
+/** Releases import these only for features that no test uses, and the checkout no longer has them. */
+const REMOVED_PACKAGES = ['acme-client'];
 const PRISMA_CLIENT = 'apps/manager/src/history/generated';
 
 /** Paths of the programs and libraries of a release. */
@@ -164,6 +167,13 @@ async function buildInto(directory: string, commit: string): Promise<void> {
     recursive: true,
     verbatimSymlinks: true,
   });
+  for (const name of REMOVED_PACKAGES) {
+    mkdirSync(join(source, 'node_modules', name));
+    writeFileSync(
+      join(source, 'node_modules', name, 'index.js'),
+      `throw new Error('${name} is not installed');`,
+    );
+  }
   // The generator keeps this copy if the release has the same schema.
   if (existsSync(join(ROOT, PRISMA_CLIENT))) {
     cpSync(join(ROOT, PRISMA_CLIENT), join(source, PRISMA_CLIENT), { recursive: true });

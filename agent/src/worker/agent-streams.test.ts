@@ -77,7 +77,7 @@ test('stops reading a volume if the stream was closed before it opened', async (
     timers: processTimers,
     store: NO_STORE,
   });
-  streams.open(1, { kind: 'readFile', path: '/f', volume: 'data' });
+  streams.open(1, { kind: 'readFile', asTar: false, path: '/f', volume: 'data' });
   streams.close(1);
   await expect.poll(() => source.destroyed).toBe(true);
   expect(read).toBeLessThan(1000);
@@ -119,7 +119,7 @@ function aHostWithVolumes(volumes: Map<string, Buffer>) {
 test('reads and writes the file of a volume', async () => {
   const volumes = new Map([['data', Buffer.from('a tar')]]);
   const saving = aHostWithVolumes(volumes);
-  saving.streams.open(1, { kind: 'readFile', path: '/f', volume: 'data' });
+  saving.streams.open(1, { kind: 'readFile', asTar: false, path: '/f', volume: 'data' });
   await expect.poll(() => saving.parts().at(-1)?.end).toBe(true);
   expect(saving.received().toString()).toBe('a tar');
   const loading = aHostWithVolumes(volumes);

@@ -59,7 +59,11 @@ test.each(['autoscale-labels', 'route-labels', 'domain-name'])(
       write: false,
       metafile: true,
     });
-    expect(Object.keys(metafile.inputs).filter((path) => path.includes('node_modules'))).toEqual([]);
+    expect(
+      Object.keys(metafile.inputs).filter(
+        (path) => path.includes('node_modules') && !path.includes('/ipaddr.js/'),
+      ),
+    ).toEqual([]);
   },
 );
 

@@ -63,7 +63,7 @@ export const DockerSwarmUnlock = z.object({ UnlockKey: z.string().optional() });
 export interface ClusterSummary
   extends ClusterRoots, Pick<ObjectMeta, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs'> {
   readonly spec: ClusterSpec;
-  readonly logDriver?: Cluster['logDriver'];
+  readonly logDriver?: Cluster['logDriver'] | undefined;
   readonly tls: DockerTlsInfo;
   readonly addressPools: readonly string[];
   readonly subnetPrefixLength: number;
@@ -137,7 +137,10 @@ export function updateSwarmSpec(current: ClusterSpec, update: DockerSwarmSpec): 
  * Returns the merge patch of the cluster for `TaskDefaults.LogDriver`, which is empty without a change. An absent driver
  * changes nothing, so that a client that does not know the field cannot remove the size limit of logs.
  */
-export function logDriverPatch(current: Cluster['logDriver'], spec: DockerSwarmSpec): { logDriver?: object } {
+export function logDriverPatch(
+  current: Cluster['logDriver'] | undefined,
+  spec: DockerSwarmSpec,
+): { logDriver?: object } {
   const { Name, Options: options = {} } = spec.TaskDefaults?.LogDriver ?? {};
   if (!Name && Object.keys(options).length === 0) {
     return {};

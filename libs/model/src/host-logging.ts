@@ -23,7 +23,6 @@ export function logRequirements(logDriver: TaskSpec['logDriver']): HostRequireme
     path: options[option] ? `task.logDriver.options.${option}` : 'task.logDriver.name',
     // A file is granted only for one receiver, to which it may be a credential.
     grants: [`log:${JSON.stringify([receiver, option, options[option] ?? ''])}`],
-    isNew: true,
   });
   const files = FILE_OPTIONS.filter((option) => options[option]).map((option) =>
     requirement('host.paths', `reads a host file for the log option ${option}`, option),

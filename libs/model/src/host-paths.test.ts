@@ -69,7 +69,7 @@ test('any option of a volume plugin needs host.paths, and a grant covers only th
     service({ type: 'volume', source: 'v', target: '/v', volume: { driver: { name: 'rclone', options } } });
   const granted = using({ type: 'nfs', path: '/srv' });
   expect(addedHostRequirements(undefined, using({}))).toEqual([]);
-  expect(addedHostRequirements(undefined, granted)).toMatchObject([{ right: 'host.paths', isNew: true }]);
+  expect(addedHostRequirements(undefined, granted)).toMatchObject([{ right: 'host.paths' }]);
   expect(addedHostRequirements(granted, using({ path: '/srv', type: 'nfs' }))).toEqual([]);
   expect(addedHostRequirements(granted, using({ type: 'nfs', path: '/etc' }))).toHaveLength(1);
 });

@@ -105,7 +105,7 @@ function volumeRequirements({ volume, readOnly }: Mount, path: string): HostRequ
   if (isPluginDriver(name)) {
     const what = `passes options to volume plugin ${truncate(name)}, which can expose host files`;
     const grants = grantsOf([name, Object.entries(options).sort(([a], [b]) => (a < b ? -1 : 1))]);
-    return [{ right: 'host.paths', what, path, grants, isNew: true }];
+    return [{ right: 'host.paths', what, path, grants }];
   }
   const { type = '', device = '', o = '' } = options;
   return [

@@ -121,7 +121,7 @@ describe('a host permission is required for', () => {
     };
     for (const [field, value] of Object.entries(hostAccess)) {
       const requirements = hostRequirementsOf(web({ hostAccess: { [field]: value } }));
-      expect(requirements).toMatchObject([{ right: 'host.privileges', isNew: true }]);
+      expect(requirements).toMatchObject([{ right: 'host.privileges' }]);
       expect(requirements[0]?.path).toMatch(new RegExp(`^task\\.container\\.hostAccess\\.${field}`));
       expect(requirements[0]?.what).not.toMatch(/^sets the host access option/);
     }

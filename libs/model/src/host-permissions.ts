@@ -31,7 +31,6 @@ function nodePortRequirements(text: string | undefined): HostRequirement[] {
     what: `connects to port ${truncate(ports)} of the nodes`,
     path: `labels.${NODE_PORTS_LABEL}`,
     grants: [`node-port:${ports}`],
-    isNew: true,
   }));
 }
 
@@ -39,9 +38,7 @@ function nodePortRequirements(text: string | undefined): HostRequirement[] {
 function metadataRequirements(text: string = 'false'): HostRequirement[] {
   const path = `labels.${ALLOW_METADATA_LABEL}`;
   const what = "connects to the cloud's metadata service";
-  return text === 'false'
-    ? []
-    : [{ right: 'host.network', what, path, grants: ['network:metadata'], isNew: true }];
+  return text === 'false' ? [] : [{ right: 'host.network', what, path, grants: ['network:metadata'] }];
 }
 
 function networkRequirements(target: string, path: string): HostRequirement[] {

@@ -155,5 +155,5 @@ function hostAccessRequirements(access: HostAccess): HostRequirement[] {
 }
 
 function newRequirement(field: string, what: string, grants: readonly string[]): HostRequirement {
-  return { right: 'host.privileges', what, path: `task.container.${field}`, grants, isNew: true };
+  return { right: 'host.privileges', what, path: `task.container.${field}`, grants };
 }

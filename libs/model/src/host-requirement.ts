@@ -16,8 +16,6 @@ export interface HostRequirement {
   readonly path: string;
   /** The access that it grants, as `kind:resource`. `kind:*` covers all resources of a kind. */
   readonly grants: readonly string[];
-  /** The setting did not exist before host permissions were introduced. */
-  readonly isNew?: boolean;
 }
 
 const DISPLAY_LENGTH_MAX = 200;

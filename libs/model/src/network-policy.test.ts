@@ -51,7 +51,7 @@ test('a misspelled policy is an error, and node ports need a permission', () => 
   expect(isEnforced('skep.network.alow-from', 'service')).toBe(true);
   const labels = { 'skep.network.node-ports': '9100' };
   const spec = { name: 'a', labels, mode: { type: 'global' }, task: { container: { image: 'a' } } } as const;
-  expect(hostRequirementsOf(spec)).toMatchObject([{ right: 'host.network', isNew: true }]);
+  expect(hostRequirementsOf(spec)).toMatchObject([{ right: 'host.network' }]);
 });
 
 test.each([

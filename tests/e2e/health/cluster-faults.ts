@@ -51,7 +51,7 @@ export const CLUSTER_FAULTS: readonly Fault[] = [
   {
     title: 'a manager loses power',
     check: 'managers',
-    controllers: ['QuorumNotifier', 'LeaseController'],
+    controllers: ['QuorumNotifier', 'LeaseController', 'MigrationController'],
     code: 'manager.lost',
     subject: 'h3',
     inject: crash('h3'),

@@ -20,6 +20,7 @@ import {
   type Node,
   type Service,
   type Secret,
+  failoverSettingsOf,
 } from '@skep/model';
 import { requireCluster, setJoinTokens, updateCluster } from '@skep/orchestrator/control/cluster';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
@@ -204,8 +205,9 @@ function patchPayload(
 
 const withoutData = ({ data: _data, ...payload }: Secret): Omit<Secret, 'data'> => payload;
 
-const clusterView = ({ failover: _failover, caRotation: _rotation, ...cluster }: Cluster): ClusterView => ({
+const clusterView = ({ caRotation: _rotation, ...cluster }: Cluster): ClusterView => ({
   ...cluster,
+  failover: failoverSettingsOf(cluster),
   deployerPermissions: cluster.deployerRights,
 });
 

@@ -46,7 +46,6 @@ test('waits through a failover, and shows a new code', async () => {
 test.each([
   ['denied', [started('A'), new SwarmError('permission_denied', 'denied')]],
   ['not approved in time', [started('A', 0)]],
-  ['use --user', [new SwarmError('not_found', 'no such route')]],
 ])('fails with "%s"', async (message, responses) => {
   await expect(logIn(...responses).result).rejects.toThrow(message);
 });

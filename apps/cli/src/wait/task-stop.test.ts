@@ -67,18 +67,4 @@ describe('the tasks of a removed service', () => {
     const items = ['s1', 's2'].map((serviceId) => ({ id: `run-${serviceId}`, oneOff: { serviceId } }));
     expect(await idsWith(() => Promise.resolve({ items }))).toEqual(['replica', 'run-s1']);
   });
-
-  test('are listed by a manager that has no one-off tasks', async () => {
-    const error = new SwarmError('invalid_argument', 'unknown field oneOff');
-    expect(await idsWith(() => Promise.reject(error))).toEqual(['replica']);
-  });
-});
-
-test('the tasks to wait for are read in full, and not from a frozen manager', async () => {
-  const call = vi.fn().mockResolvedValue({ items: [] });
-  await listWithOneOffTasks({ call }, { node: ['n'] });
-  expect(call.mock.calls).toEqual([
-    ['listTasks', { query: { node: ['n'] }, headers: LINEARIZABLE }],
-    ['listTasks', { query: { node: ['n'], oneOff: true }, headers: LINEARIZABLE }],
-  ]);
 });

@@ -1,12 +1,18 @@
 import { expect, test } from 'vitest';
 
 import type { ClusterRow } from '@skep/contract';
-import { defaultClusterSpec } from '@skep/model';
+import { DEFAULT_CLUSTER_SETTINGS, defaultClusterSpec, failoverSettingsOf } from '@skep/model';
 
 import { readEdits, settingInputs } from './setting-inputs.ts';
 
 const spec = { ...defaultClusterSpec('lab'), ca: { nodeCertExpiryNs: 1 } };
-const cluster = { spec, addressPools: ['10.0.0.0/8'], subnetPrefixLength: 24 } as ClusterRow;
+const cluster = {
+  ...DEFAULT_CLUSTER_SETTINGS,
+  failover: failoverSettingsOf({ failover: { networkVolumes: true } }),
+  spec,
+  addressPools: ['10.0.0.0/8'],
+  subnetPrefixLength: 24,
+} as unknown as ClusterRow;
 const INPUTS = Object.values(settingInputs(cluster, String as never)).flat();
 
 test('an unchanged input is neither sent nor validated', () => {

@@ -192,7 +192,7 @@ function tablesOf(clusterId: string, history: readonly HistoryEntry[], cipher: H
           changes,
           hasMoreChanges,
         } = record;
-        const rest = { action, outcome, requestId, detail, seq, project };
+        const rest = { action, outcome, requestId, detail, detailParts: record.detailParts, seq, project };
         const added = {
           identity: { user, credential },
           changes: cipher.encryptJson({ changes, hasMoreChanges }, 'changes'),

@@ -40,6 +40,7 @@ test('history and rollback use the cluster state without the history database', 
   const { swarm, writes } = await fakeManager({
     'GET /services/web/revisions': new SwarmError('unavailable', 'the history database is off'),
     'GET /services/web': item,
+    'GET /deployments': { items: [], rev: 1 },
   });
   const { stdout, stderr } = await swarm('service history web');
   expect(stdout).toMatch(/30 +v3 +current\n20 +v2 +previous\n10 +v1 +good/);

@@ -5,7 +5,6 @@ import type { Client } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
 import { ignoreNotFound } from '../../connection/errors.ts';
-import type { StackText } from './input.ts';
 
 /** Returns the variable that records the files of a deploy. It is the same in every checkout of the project. */
 export function fileSetVariable({
@@ -24,7 +23,15 @@ export function fileSetVariable({
 export async function assertSameFileSet(
   client: Client,
   stack: string,
-  { source, variables, paths }: Omit<StackText, 'files'> & { readonly paths: readonly string[] },
+  {
+    source,
+    variables,
+    paths,
+  }: {
+    readonly source: string;
+    readonly variables: Readonly<Record<string, string>>;
+    readonly paths: readonly string[];
+  },
 ): Promise<void> {
   const last = await client.call('getStackSource', { params: { stack } }).catch(ignoreNotFound);
   if (last === undefined) {

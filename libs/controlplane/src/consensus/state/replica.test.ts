@@ -94,7 +94,7 @@ test('before the migration, only the changes that an upgrade needs are accepted'
   const node = { ...aNode('old'), spec: { role: 'manager' }, manager: { level: MANAGER_LEVEL_MIN } };
   replica.store.restore(oldStore({ node: [node], task: [aTask('t', 's')] }).snapshot());
   const leader = leaderContext({ newId });
-  const user = { ...leader, actor: { name: 'ada', from: 'here', via: 'token' } } as typeof leader;
+  const user = { ...leader, actor: { name: 'ada', from: 'here', via: 'api' as const } };
   const stopTask = (tx: WriteTx) => tx.patch('task', 't', { desiredState: 'shutdown' });
   const refusal = 'changes are paused until all managers have the new version: upgrade or demote host-old';
   await expect(replica.update(leader, bindIfNew('n1'))).rejects.toThrow(refusal);

@@ -90,7 +90,7 @@ test('reports the outcome of a recent rollout', () => {
   const at = String(NOW - 5000);
   expect(alerts(web(status('completed')))).toEqual([`info news:done:web:${at} service.updated`]);
   expect(alerts(web(status('paused')))).toEqual(['error rollout:web service.paused']);
-  expect(alerts(web(status('paused', 'update paused by user:ada')))).toEqual([]);
+  expect(alerts(web({ ...status('paused'), pausedBy: 'user:ada' }))).toEqual([]);
   expect(alerts(web(status('rollback_started', 'update rolled back due to failure of task x')))).toEqual([
     `error news:back:web:${at} service.rolledBack`,
   ]);

@@ -14,6 +14,8 @@ import {
   type Task,
   type TaskState,
   type Cluster,
+  SESSION_LEVEL,
+  SESSION_LEVEL_LABEL,
   type TaskStatus,
 } from '@skep/model';
 import { createCluster } from '@skep/orchestrator/control/cluster';
@@ -118,7 +120,7 @@ export class MiniCluster extends MemoryState {
           hostname: id,
           platform: { os: 'linux', architecture: 'x86_64' },
           resources: { nanoCpus: 4e9, memoryBytes: 8 * 1024 ** 3 },
-          engine: { version: '1' },
+          engine: { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } },
         },
         status: { state: 'ready', addr: '10.1.0.1' },
       }),
