@@ -200,7 +200,15 @@ const folderLayers = {
     'usage',
     'system',
   ],
-  'libs/controlplane/src': ['transport', 'consensus', 'cluster', 'features', 'manager', 'testing'],
+  'libs/controlplane/src': [
+    'transport',
+    'consensus',
+    'cluster',
+    'features',
+    'migrations',
+    'manager',
+    'testing',
+  ],
   'libs/controlplane/src/consensus': ['wal', 'driver', 'state', 'leadership', 'autolock'],
   'libs/controlplane/src/cluster': [
     'audit',
@@ -359,7 +367,7 @@ const folderRules = Object.entries(folderLayers).flatMap(([parent, names]) =>
 const wrapperRules = [
   ['child-process', '^(node:)?child_process$', 'process\\.ts$'],
   ['koffi', '(^|node_modules/)koffi(/|$)', 'libc/'],
-  ['undici', '(^|node_modules/)undici(/|$)', 'http/pool\\.ts$'],
+  ['undici', '(^|node_modules/)undici(/|$)', 'http/(download-)?pool\\.ts$'],
 ].map(([name, path, wrapper]) => ({
   name: `${name}-only-in-io`,
   comment: 'See libs/io/README.md.',
@@ -444,9 +452,11 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^libs/controlplane/src/',
-        pathNot: ['^libs/controlplane/src/features/(stacks|gitops|previews)/', TESTS],
+        pathNot: ['^libs/controlplane/src/(features/(stacks|gitops|previews)/|migrations/compose-)', TESTS],
       },
-      to: { path: '^libs/(compose/|controlplane/src/features/(stacks|gitops|previews)/)' },
+      to: {
+        path: '^libs/(compose/|controlplane/src/(features/(stacks|gitops|previews)/|migrations/compose-))',
+      },
     },
     {
       name: 'pure-packages-do-no-io',

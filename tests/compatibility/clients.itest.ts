@@ -98,7 +98,7 @@ describe('@skep/contract', () => {
     );
     expect(lists.length).toBeGreaterThan(20);
     for (const [name] of lists) {
-      await expect.soft(admin.call(name as Operation, {} as never), name).resolves.toBeDefined();
+      await expect.soft(admin.call(name as Operation, {}), name).resolves.toBeDefined();
     }
   });
 

@@ -12,7 +12,7 @@ import {
   carryOverNativeFields,
 } from '@skep/docker-api';
 import { STACK_LABEL, type Service, type ServiceSpec, type Task } from '@skep/model';
-import { forPreviousAgent, type AssignmentChange } from '@skep/wire';
+import { forPreviousAgent } from '@skep/wire';
 
 import { fieldSamples, valuesAt, type FieldSample } from './field-samples.ts';
 import RELEASED_TASK_FIELDS from './released-task-fields.json' with { type: 'json' };
@@ -103,7 +103,7 @@ test('an agent of the previous release receives exactly the task fields that it 
   const sent = SAMPLES.filter((sample) => {
     const service = { id: 's', spec: sample.spec } as Service;
     const value = toWireTask({ spec: sample.spec.task, status: {} } as Task, service);
-    const change = forPreviousAgent({ op: 'put', kind: 'task', id: 't', value } as AssignmentChange);
+    const change = forPreviousAgent({ op: 'put', kind: 'task', id: 't', value });
     return contains({ task: (change as { value: typeof value }).value.spec }, sample);
   });
   expect(fieldsOf(sent).toSorted()).toEqual(RELEASED_TASK_FIELDS);

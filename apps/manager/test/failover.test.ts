@@ -14,7 +14,7 @@ test('a patch changes single failover settings, restores defaults with null, and
   const changes = { holdTimeoutMs: 0, adoptionWindowMs: 5 };
   expect((await patch(changes)).failoverOverrides).toEqual(changes);
   expect((await patch({ adoptionWindowMs: null })).failover).toEqual({ ...upgraded, holdTimeoutMs: 0 });
-  expect((await patch(undefined)).failover?.holdTimeoutMs).toBe(0);
+  expect((await patch(undefined)).failover.holdTimeoutMs).toBe(0);
   await expect(patch({ holdTimeoutMs: 1e9 })).rejects.toThrow('at most 24 hours');
   await expect(patch({ hold: 1 })).rejects.toMatchObject({ code: 'invalid_argument' });
   await expect(patch(false)).rejects.toMatchObject({ code: 'invalid_argument' });

@@ -30,7 +30,6 @@ export function ignoredLogOptions(name: string, options: Options = {}): IgnoredO
   return [ignored, ...ignoredLogOptions(name, withoutOptions(options, [ignored]))];
 }
 
-/** The driver options of a service's network had no effect up to 0.2.0. */
 export function ignoredEndpointOptions(options: Options = {}): IgnoredOption[] {
   return Object.entries(options).flatMap(([option, value]) => {
     try {

@@ -52,6 +52,6 @@ export function wireGuardIdentityOf(node: DescribedNode | undefined): WireGuardI
 export function encryptionProblemOf(node: DescribedNode | undefined): string | undefined {
   return wireGuardIdentityOf(node) === undefined
     ? (node?.description?.engine.labels?.[WIREGUARD_PROBLEM_LABEL] ??
-        'its Skep version is too old; upgrade it')
+        'it has not published a WireGuard key yet')
     : undefined;
 }

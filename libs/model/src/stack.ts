@@ -65,7 +65,7 @@ export const Stack = z.strictObject({
   message: z.string().optional(),
   /** Snapshots of the current and earlier revisions, newest first. */
   copies: z.array(StackSnapshot).optional(),
-  /** Absent if the current revision has no deployment record, because a manager was too old. */
+  /** Absent if the current revision has no deployment record. */
   releases: StackReleases.optional(),
   /** Present if the entire stack rolls back when a deployment fails. */
   failureAction: z.literal('rollback').optional(),

@@ -4,7 +4,7 @@
 export const PROBE_ETHER_TYPE = 0x88b5;
 
 const ETHERNET_BYTES = 14;
-/** By the first byte of the payload, starting at 1. Agents before 0.4.0 ignore all but the periodic probe. */
+/** By the first byte of the payload, starting at 1. */
 const KINDS = [undefined, 'ping', 'pong'] as const;
 /** Payload size of a small probe: the Ethernet minimum. */
 export const SMALL_BYTES = 46;

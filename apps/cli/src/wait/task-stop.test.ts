@@ -68,3 +68,12 @@ describe('the tasks of a removed service', () => {
     expect(await idsWith(() => Promise.resolve({ items }))).toEqual(['replica', 'run-s1']);
   });
 });
+
+test('the tasks to wait for are read in full, and not from a frozen manager', async () => {
+  const call = vi.fn().mockResolvedValue({ items: [] });
+  await listWithOneOffTasks({ call }, { node: ['n'] });
+  expect(call.mock.calls).toEqual([
+    ['listTasks', { query: { node: ['n'] }, headers: LINEARIZABLE }],
+    ['listTasks', { query: { node: ['n'], oneOff: true }, headers: LINEARIZABLE }],
+  ]);
+});

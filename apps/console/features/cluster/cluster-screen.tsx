@@ -125,13 +125,13 @@ function LogSettings({ cluster }: { readonly cluster: LogFields }) {
   const duration = useDuration();
   const bytes = useBytesText();
   const { logDriver, logRetention: { periodMs, maxBytes } = DEFAULT_LOG_RETENTION } = cluster;
-  const isUnlimited = logDriver === undefined || logDriver.options?.['max-size'] === '-1';
+  const isUnlimited = logDriver.options?.['max-size'] === '-1';
   return (
     <SettingsPanel group="logs">
       <dl>
         <Setting
           name={t('labels.driver')}
-          value={[logDriver?.name ?? 'json-file', ...optionLines(logDriver?.options)].join(' ')}
+          value={[logDriver.name, ...optionLines(logDriver.options)].join(' ')}
         >
           {isUnlimited ? <span className="block text-warn">{t('unlimited')}</span> : null}
           {t('hints.driver')}

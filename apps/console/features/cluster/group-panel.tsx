@@ -23,8 +23,8 @@ export function GroupPanel({ group, cluster }: GroupPanelProps) {
   const duration = useDuration();
   const { failover, alertThresholds = DEFAULT_ALERT_THRESHOLDS, systemReserved } = cluster;
   const { reservedPorts = [], portTakeoverDelayMs } = cluster;
-  const facts: Record<typeof group, Record<string, ReactNode> | undefined> = {
-    failover: failover && {
+  const facts: Record<typeof group, Record<string, ReactNode>> = {
+    failover: {
       ...Object.fromEntries(
         DELAY_FIELDS.map((key) => [
           t(`failover.${key}`),
@@ -58,7 +58,7 @@ export function GroupPanel({ group, cluster }: GroupPanelProps) {
       [t('addressPools.length')]: cluster.subnetPrefixLength,
     },
   };
-  return facts[group] === undefined ? null : (
+  return (
     <SettingsPanel group={group}>
       {group === 'reservedPorts' || group === 'addressPools' ? (
         <p className="text-muted">{t(`${group}.text`)}</p>

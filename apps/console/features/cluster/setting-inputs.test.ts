@@ -8,7 +8,7 @@ import { readEdits, settingInputs } from './setting-inputs.ts';
 const spec = { ...defaultClusterSpec('lab'), ca: { nodeCertExpiryNs: 1 } };
 const cluster = {
   ...DEFAULT_CLUSTER_SETTINGS,
-  failover: failoverSettingsOf({ failover: { networkVolumes: true } }),
+  failover: failoverSettingsOf({ failover: { networkVolumes: true, holdTimeoutMs: 0 } }),
   spec,
   addressPools: ['10.0.0.0/8'],
   subnetPrefixLength: 24,

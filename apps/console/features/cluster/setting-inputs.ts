@@ -124,10 +124,10 @@ export function settingInputs(
       label: t(`failover.${key}`),
       hint: t(`failover.hints.${key}`),
       ...(key === 'networkVolumes'
-        ? { type: 'checkbox', text: String(failover?.[key]), parse: (text) => text === 'true' }
+        ? { type: 'checkbox', text: String(failover[key]), parse: (text) => text === 'true' }
         : {
             error: t('failover.invalidDelay'),
-            text: durationInput(failover?.[key] ?? 0),
+            text: durationInput(failover[key]),
             parse: parseDelay,
           }),
     })),

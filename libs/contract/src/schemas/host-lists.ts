@@ -5,10 +5,7 @@ import { Ref, page } from './query.ts';
 /** A node's ID and display name. */
 export const nodeShape = { nodeId: z.string(), node: z.string() };
 
-/**
- * A node that is missing from a list. `down`: not ready. `version`: too old for the request. `timeout`: did not respond
- * in time. `failed`: returned an error.
- */
+/** A node that is missing from a list. `down`: not ready. `timeout`: did not respond in time. `failed`: returned an error. */
 export const MissingNode = z.object({
   ...nodeShape,
   code: z.enum(['down', 'timeout', 'failed']),

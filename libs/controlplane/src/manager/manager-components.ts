@@ -38,7 +38,6 @@ import {
   type ManagerInfo,
 } from '../cluster/membership/manager-list.ts';
 import { MembershipController } from '../cluster/membership/membership-controller.ts';
-import { MigrationCopy } from '../cluster/upgrades/migration-copy.ts';
 import { PackageCopier } from '../cluster/upgrades/package-copier.ts';
 import { PackageStore } from '../cluster/upgrades/package-store.ts';
 import { UpgradeService } from '../cluster/upgrades/upgrade-service.ts';
@@ -53,6 +52,7 @@ import type { UpdateContext, ComponentPorts } from '../consensus/state/state-acc
 import { ClusterBackups } from '../features/backups/cluster-backups.ts';
 import { createBackup } from '../features/backups/create-backup.ts';
 import type { DrillRunner } from '../features/backups/drill/drill-runner.ts';
+import { MigrationCopy } from '../features/backups/migration-copy.ts';
 import type { ReplicationController } from '../features/volumes/replication-controller.ts';
 import type { TransferController } from '../features/volumes/transfer-controller.ts';
 import type { Channel } from '../transport/channel.ts';

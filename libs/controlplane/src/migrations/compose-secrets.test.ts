@@ -52,7 +52,7 @@ test('skips a stack with snapshots, and drops a file with secrets that is too la
     update: (_context, fn) => Promise.resolve({ value: fn(tx), rev: 1 }),
   });
   duty.start();
-  onTestFinished(() => void duty.stop());
+  onTestFinished(() => duty.stop());
   await expect
     .poll(() => patch.mock.calls)
     .toStrictEqual([['stack', 'old', { source: undefined, variables: undefined }]]);

@@ -61,7 +61,7 @@ export function checkHistory(state: ClusterState): CheckResult {
 /** Covers every controller, including the failures that the check of its feature does not anticipate. */
 export function checkControllers(state: ClusterState): CheckResult {
   if (!state.isLeader) {
-    // Much work fails while the leader is missing or too old.
+    // Much work fails while the leader is missing.
     return { checked: 0, findings: [], isIncomplete: true };
   }
   return checkReports(state, (report) => {

@@ -45,8 +45,8 @@ function causesFor(store: TestStore, spec: ServiceSpec): Record<string, string |
   return Object.fromEntries(fits.map(({ nodeId, lacks }) => [nodeId, lacks[0]?.params?.['cause']]));
 }
 
-const TOO_OLD = 'its Skep version is too old; upgrade it';
-const ONLY_ABLE = { able: undefined, unable: 'wg is not installed', old: TOO_OLD, invalid: TOO_OLD };
+const NO_KEY = 'it has not published a WireGuard key yet';
+const ONLY_ABLE = { able: undefined, unable: 'wg is not installed', old: NO_KEY, invalid: TOO_OLD };
 
 test('a task on an encrypted network fits only nodes with a valid key', () => {
   const task = { container: { image: 'sample' }, networks: [{ target: 'secret' }] };
@@ -73,7 +73,7 @@ test('a standalone container gets an address only on a node with a key', () => {
     store.run((tx) => setAttachments(tx, { nodeId, containers }, env)).results;
   expect(attach('able')).toMatchObject([{ networkName: 'secret' }]);
   expect(attach('old')).toMatchObject([
-    { error: { message: `network secret is encrypted, and this node cannot encrypt: ${TOO_OLD}` } },
+    { error: { message: `network secret is encrypted, and this node cannot encrypt: ${NO_KEY}` } },
   ]);
 });
 

@@ -3,8 +3,8 @@ import { sessionLevelOf, type Node, type NodeSpec } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { nameOfNode } from '../nodes/node-name.ts';
-import { assertCanBecomeManager } from '../upgrade/cluster-version.ts';
 import { removeAttachmentsOf } from './attachment.ts';
+import { assertCanBecomeManager } from './cluster-version.ts';
 import { assertPrintableName, assertVersion } from './env.ts';
 import { assertNothingRunsTwice } from './node-failover.ts';
 import { resolveNode } from './resolve.ts';

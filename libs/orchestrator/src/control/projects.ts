@@ -145,12 +145,3 @@ export function removeProject(tx: WriteTx, name: string): Project {
   }
   return tx.update('project', { id, version, createdAtMs, updatedAtMs, name, isRemoved: true });
 }
-
-/** Whether the access of any user or token is limited to projects. */
-export function usesProjects(tx: ReadTx): boolean {
-  return (
-    tx.count('project') > 0 ||
-    tx.list('user').some(({ isProjectMember }) => isProjectMember === true) ||
-    tx.list('apiToken').some(({ limit }) => limit !== undefined)
-  );
-}

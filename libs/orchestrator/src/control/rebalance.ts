@@ -22,7 +22,7 @@ import { resolveService } from './resolve.ts';
 
 /**
  * Plans a manual rebalance of the given services, or of all.
- * @throws SwarmError `not_found`, or `failed_precondition` during a rebalance or while a manager is too old.
+ * @throws SwarmError `not_found`, or `failed_precondition` during a rebalance.
  */
 export function previewRebalance(tx: ReadTx, services: readonly string[] = []): RebalancePlan {
   const ids = new Set(services.map((ref) => resolveService(tx, ref).id));

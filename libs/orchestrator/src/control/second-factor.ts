@@ -60,14 +60,6 @@ export function isLoginAwaitingEnrollment(tx: ReadTx, token: ApiToken, isFromInt
   return source !== undefined && isLoginToken(source);
 }
 
-/** Reports whether the cluster depends on managers that check second factors. */
-export function usesSecondFactors(tx: ReadTx): boolean {
-  return (
-    (tx.cluster()?.requireSecondFactor ?? 'off') !== 'off' ||
-    tx.list('user').some((user) => user.secondFactor !== undefined)
-  );
-}
-
 export function totpOf(user: User): TotpFactor | undefined {
   return user.secondFactor?.factors.find((factor) => factor.type === 'totp');
 }

@@ -22,11 +22,6 @@ const DEFAULTS: Omit<SsoOptions, 'issuer' | 'clientId'> = {
 /** An omitted field keeps its value. An empty `caPem` or `encryptedClientSecret` removes it. */
 export type SsoChanges = { readonly [K in keyof SsoSettings]?: SsoSettings[K] | undefined };
 
-/** Whether a manager without single sign-on would admit users who have no access. */
-export function usesSso(tx: ReadTx): boolean {
-  return tx.cluster()?.sso !== undefined || tx.list('user').some(({ sso }) => sso !== undefined);
-}
-
 /** @throws SwarmError `not_found`. */
 export function requireSso(tx: ReadTx): SsoSettings {
   const { sso } = requireCluster(tx);

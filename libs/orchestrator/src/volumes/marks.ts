@@ -71,7 +71,7 @@ export function dueMarkOf(index: VolumeIndex, copy: Volume): CopyMark | undefine
   const owner = owners.some((each) => isDeepEqual(each, lineage?.owner)) ? undefined : owners[0];
   const isUntracked = lineage === undefined && (copy.stale !== undefined || hasUsers(copy));
   const mark = pendingMark ?? (isUntracked || owner !== undefined ? { epoch: epochOf(copy) } : undefined);
-  return mark !== undefined && canMark( copy)
+  return mark !== undefined && canMark(copy)
     ? defined<CopyMark>({ ...mark, owner: owner ?? mark.owner })
     : pendingMark;
 }

@@ -148,8 +148,8 @@ describe('a move to a node whose old copy is deleted during the move', () => {
     cluster.report('b', {});
     expect(target()?.users).toEqual([{ service: 'db', slot: 1 }]);
     cluster.nowMs += 60_000;
-cluster.run((tx) => tx.patch('volume', 'b/data', { pendingMark: undefined }));
-cluster.report('b', {}, [transfer.id]);
+    cluster.run((tx) => tx.patch('volume', 'b/data', { pendingMark: undefined }));
+    cluster.report('b', {}, [transfer.id]);
     expect(target()?.users).toEqual([{ service: 'db', slot: 1 }]);
     cluster.report('b', {});
     expect(target()).toBeUndefined();

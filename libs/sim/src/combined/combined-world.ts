@@ -33,7 +33,6 @@ export function combinedExtensions(scenario: CombinedScenario): Extensions {
       case 'ca':
         return CA_EXTENSIONS;
       case 'upgrade':
-        // An older manager turns adoption and holds off.
         return { upgrade: (context) => new UpgradeExtension(context) };
       default:
         return { [feature]: CONTROLLER_EXTENSIONS[`extension ${feature}`] };

@@ -1,6 +1,6 @@
 // Replaces the contents of a data directory atomically. The directory itself cannot be renamed, because its parent may
 // be writable by root only. The new contents are therefore staged in a subdirectory, and PG_VERSION is the commit record.
-// That file always exists once there is data: managers before 0.4.0 empty a directory without it.
+// That file always exists once there is data.
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';

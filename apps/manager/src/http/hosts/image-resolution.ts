@@ -67,7 +67,7 @@ export function exactImage(name: string, found: readonly ImagesOfNode[]): ExactI
   if (image === undefined) {
     throw new SwarmError(
       'failed_precondition',
-      `the Skep version on ${nodesOf(copies)} is too old to share ${shown} with other nodes; upgrade it`,
+      `${shown} on ${nodesOf(copies)} has no digest, so other nodes cannot get it; push it to a registry`,
     );
   }
   return { image, tag: shown };

@@ -43,9 +43,9 @@ test.each([{}, { level: String(SESSION_LEVEL_MIN - 1) }])(
     const token = `SWMTKN-1-${'a'.repeat(50)}-${'b'.repeat(25)}`;
     cluster.run((tx) => tx.patch('cluster', 'cluster', { joinTokens: { worker: token, manager: '' } }));
     const service = new CertificateService(cluster.ports as unknown as CertificatePorts);
-    await expect(
-      service.join({ token, csrPem: '' }, { query, remoteAddress: '192.0.2.1' } as Channel),
-    ).rejects.toThrow('stop Skep on this node, install the new version and start it');
+    await expect(service.join({ token, csrPem: '' }, { query, remoteAddress: '192.0.2.1' })).rejects.toThrow(
+      'stop Skep on this node, install the new version and start it',
+    );
     expect(cluster.view.count('node')).toBe(0);
   },
 );

@@ -9,8 +9,8 @@ import {
 } from '@skep/model';
 import { assertOutsideOverlays } from '@skep/orchestrator';
 import { trustedRootsOf } from '@skep/orchestrator/control/ca-rotation';
+import { assertCanBecomeManager } from '@skep/orchestrator/control/cluster-version';
 import { encryptionProblemsOf } from '@skep/orchestrator/control/network-links';
-import { assertCanBecomeManager } from '@skep/orchestrator/upgrade/cluster-version';
 import type { ReadTx } from '@skep/store';
 import {
   UNSUPPORTED_AGENT,

@@ -1,12 +1,12 @@
 import { SwarmError, type Clock } from '@skep/kernel';
 import { MANAGER_LEVEL, type EventRecord, type Node } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
-import { isInstalling } from '@skep/orchestrator/control/upgrade';
 import {
   describeMixedManagers,
   isOfPreviousRelease,
   outdatedManagers,
-} from '@skep/orchestrator/upgrade/cluster-version';
+} from '@skep/orchestrator/control/cluster-version';
+import { isInstalling } from '@skep/orchestrator/control/upgrade';
 import { toEntry } from '@skep/store';
 
 import type { Controller, LoopLog, Term } from '../../consensus/leadership/controller.ts';

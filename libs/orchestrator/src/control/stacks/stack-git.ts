@@ -7,7 +7,6 @@ import { resolveStack } from '../resolve.ts';
 /**
  * Returns the Git sync settings of a new revision: `requested`, or else the existing ones. Also records the deploy
  * time, because Git sync writes the stack between deploys.
- * @throws SwarmError `failed_precondition` while a manager is too old for Git sync.
  */
 export function gitOfRevision(
   tx: WriteTx,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { formatUnlockKey } from '../../consensus/autolock/unlock-key.ts';
 import { syncDirectorySync, writeFileDurably } from '../../consensus/wal/durable-file.ts';
-import { encryptBackup, openBackup } from '../../features/backups/format/backup-file.ts';
+import { encryptBackup, openBackup } from './format/backup-file.ts';
 
 /**
  * The backup that the leader keeps of the state before its migration, for a restore with the previous release. It is as

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 
 import { formatUnlockKey } from '../../consensus/autolock/unlock-key.ts';
-import { encryptBackup, openBackup } from '../../features/backups/format/backup-file.ts';
+import { encryptBackup, openBackup } from './format/backup-file.ts';
 import { MigrationCopy } from './migration-copy.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'skep-copy-'));
