@@ -61,7 +61,7 @@ test.each(['autoscale-labels', 'route-labels', 'domain-name'])(
     });
     expect(
       Object.keys(metafile.inputs).filter(
-        (path) => path.includes('node_modules') && !path.includes('/ipaddr.js/'),
+        (path) => path.includes('node_modules'),
       ),
     ).toEqual([]);
   },

@@ -1,5 +1,3 @@
-import ipaddr from 'ipaddr.js';
-
 import { SwarmError } from './errors.ts';
 
 export type IpFamily = 4 | 6;
@@ -18,30 +16,14 @@ export interface IpPrefix {
 }
 
 const BITS = { 4: 32, 6: 128 } as const;
-/** The length of `ffff:ffff:ffff:ffff:ffff:ffff:255.255.255.255`. */
-const ADDRESS_CHARS_MAX = 45;
+const GROUPS = 8;
 const EXAMPLE = { 4: ['10.20.0.5', '10.20.0.0/24'], 6: ['fd00::5', 'fd00:1::/64'] } as const;
 
 /** Parses an IPv4 or IPv6 address. Returns undefined for invalid input, including zones (`fe80::1%eth0`). */
 export function parseIp(text: string): IpAddress | undefined {
   const family = text.includes(':') ? 6 : 4;
-  if (!isStrictIp(text, family)) {
-    return undefined;
-  }
-  // The library would read `::1.2.3.4` as `::ffff:1.2.3.4`.
-  const address = (family === 4 ? ipaddr.IPv4 : ipaddr.IPv6).parse(text.replace(/^::(?=\d+\.)/, '::0:'));
-  return { family, value: address.toByteArray().reduce((value, byte) => (value << 8n) | BigInt(byte), 0n) };
-}
-
-/** The library also accepts zones, and octal, hexadecimal or short IPv4 addresses, which programs read differently. */
-function isStrictIp(text: string, family: IpFamily): boolean {
-  if (text.length > ADDRESS_CHARS_MAX || !/^[\da-f:.]+$/i.test(text)) {
-    return false;
-  }
-  const last = text.slice(text.lastIndexOf(':') + 1);
-  return family === 4
-    ? ipaddr.IPv4.isValidFourPartDecimal(text)
-    : ipaddr.IPv6.isValid(text) && (!last.includes('.') || ipaddr.IPv4.isValidFourPartDecimal(last));
+  const value = family === 4 ? parseIpv4(text) : parseIpv6(text);
+  return value === undefined ? undefined : { family, value };
 }
 
 /** Like {@link parseIp}, but throws `invalid_argument`, naming `field`, for invalid input or the wrong `family`. */
@@ -57,13 +39,75 @@ export function requireIp(text: string, field = 'address', family?: IpFamily): I
   return address;
 }
 
+function parseIpv4(text: string): bigint | undefined {
+  const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(text);
+  if (match === null) {
+    return undefined;
+  }
+  let value = 0;
+  for (const part of match.slice(1)) {
+    const byte = Number(part);
+    // Some programs read a leading zero as octal.
+    if (byte > 255 || (part.length > 1 && part.startsWith('0'))) {
+      return undefined;
+    }
+    value = value * 256 + byte;
+  }
+  return BigInt(value);
+}
+
+function parseIpv6(text: string): bigint | undefined {
+  // The last four bytes may be written as an IPv4 address.
+  const dotted = /^(.*:)([\d.]*\.[\d.]*)$/.exec(text);
+  const v4 = dotted === null ? 0n : parseIpv4(dotted[2] ?? '');
+  if (v4 === undefined) {
+    return undefined;
+  }
+  const plain =
+    dotted === null ? text : `${dotted[1] ?? ''}${(v4 >> 16n).toString(16)}:${(v4 & 0xffffn).toString(16)}`;
+  const [head = '', tail, ...extra] = plain.split('::');
+  const before = head === '' ? [] : head.split(':');
+  const after = tail === undefined || tail === '' ? [] : tail.split(':');
+  const missing = GROUPS - before.length - after.length;
+  const hasAllGroups = tail === undefined ? missing === 0 : missing > 0 && extra.length === 0;
+  if (!hasAllGroups || ![...before, ...after].every((group) => /^[0-9a-f]{1,4}$/i.test(group))) {
+    return undefined;
+  }
+  const zeros = Array<string>(missing).fill('0');
+  return [...before, ...zeros, ...after].reduce((value, group) => (value << 16n) | BigInt(`0x${group}`), 0n);
+}
+
 /** Formats an address as the kernel and Docker do. IPv6 follows RFC 5952. */
 export function formatIp({ family, value }: IpAddress): string {
-  const bytes: number[] = [];
-  for (let shift = BITS[family] - 8; shift >= 0; shift -= 8) {
-    bytes.push(Number((value >> BigInt(shift)) & 0xffn));
+  return family === 4 ? formatIpv4(Number(value)) : formatIpv6(value);
+}
+
+function formatIpv4(value: number): string {
+  return [24, 16, 8, 0].map((shift) => String((value >>> shift) & 0xff)).join('.');
+}
+
+function formatIpv6(value: bigint): string {
+  const groups = Array.from({ length: GROUPS }, (_, index) =>
+    Number((value >> BigInt(16 * (GROUPS - 1 - index))) & 0xffffn),
+  );
+  const zeros = longestZeros(groups);
+  const text = (part: readonly number[]): string => part.map((group) => group.toString(16)).join(':');
+  return zeros.length < 2
+    ? text(groups)
+    : `${text(groups.slice(0, zeros.start))}::${text(groups.slice(zeros.start + zeros.length))}`;
+}
+
+/** Returns the first longest run of zero groups. */
+function longestZeros(groups: readonly number[]): { readonly start: number; readonly length: number } {
+  let best = { start: 0, length: 0 };
+  let length = 0;
+  for (const [index, group] of groups.entries()) {
+    length = group === 0 ? length + 1 : 0;
+    if (length > best.length) {
+      best = { start: index - length + 1, length };
+    }
   }
-  return ipaddr.fromByteArray(bytes).toString();
+  return best;
 }
 
 /** Parses `fd00::/64` or `10.0.0.0/8` and clears the host bits. Returns undefined for invalid input. */
