@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { VERSION } from '@skep/kernel';
@@ -6,7 +6,7 @@ import { callSocket, copyProgram, must, waitUntil, type Host } from '@skep/lab';
 import { findInstallations } from '@skep/manager/testing';
 
 import { buildRelease, installRelease } from './release-build.ts';
-import type { Release } from './releases.ts';
+import { PREVIOUS, type Release } from './releases.ts';
 import { EVENTUALLY } from './sample-cluster.ts';
 
 const START = { timeoutMs: 120_000, everyMs: 200 };
@@ -45,6 +45,10 @@ export class HostPrograms {
       .slice(program + 1)
       .filter((flag) => !release.unknownAgentFlags.some((name) => flag.startsWith(`${name}=`)))
       .map((flag) => (flag.startsWith('--manager-bin=') ? `--manager-bin=${manager}` : flag));
+    if (release !== PREVIOUS) {
+      // The lab has started the current build on the empty directory, which recorded a format that this release does not write.
+      rmSync(join(this.#host.paths.dataRoot, 'format.json'), { force: true });
+    }
     await this.#restart([node, swarmd, ...flags], release.version);
   }
 

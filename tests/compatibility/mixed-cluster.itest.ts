@@ -113,7 +113,7 @@ describe(`a rolling upgrade from ${PREVIOUS.version}`, () => {
     await fixture.swarmOk('h1', 'service', 'update', '--force', '--stop-grace-period', '1s', 'web');
     await cluster.expectServing();
     expect(await fixture.dockerOk(WORKER, 'ps --quiet --filter name=web')).not.toBe('');
-    expect((await fixture.swarm('h1', 'doctor')).stdout).toMatch(new RegExp(`${WORKER}.*older`));
+    expect((await fixture.swarm('h1', 'doctor')).stdout).toMatch(new RegExp(`older version .*${WORKER}`));
     expect((await fixture.docker('h1', `node promote ${WORKER}`)).stderr).toContain('upgrade it');
   });
 
@@ -145,7 +145,7 @@ describe.each(RELEASES.filter((release) => release !== PREVIOUS))('a cluster of 
   test('gets an error that names the step if one host is upgraded', async () => {
     await cluster.programs(WORKER).switchToToday();
     await expect
-      .poll(async () => JSON.stringify(await get(cluster.host(WORKER), '/local/v1/info')), EVENTUALLY)
+      .poll(async () => (await cluster.fixture.swarm(WORKER, 'doctor')).stdout, EVENTUALLY)
       .toMatch(/stop Skep on all managers/i);
     await cluster.expectServing();
   });

@@ -91,7 +91,7 @@ export class ReleasedCluster {
 
   async expectServing(): Promise<void> {
     for (const host of this.fixture.lab.hosts) {
-      await expect.poll(() => fetchPage(this.fixture, host), EVENTUALLY).toBe(PAGE);
+      await vi.waitFor(async () => expect(await fetchPage(this.fixture, host)).toBe(PAGE), EVENTUALLY);
     }
   }
 
