@@ -262,7 +262,7 @@ const config: OxlintConfig = {
     },
     {
       files: ['{agent,apps,libs}/**/*.{ts,tsx}'],
-      excludeFiles: [...tests, '**/legacy-*.ts', '**/migrations/**', ...textParsers],
+      excludeFiles: [...tests, '**/migrations/**', ...textParsers],
       rules: { 'skep/no-text-matching': ['error', ...textMatching] },
     },
     {

@@ -9,6 +9,8 @@ export const ACTIVITY_ACTIONS = [
   'node.disconnected',
   'failover.held',
   'node.upgraded',
+  'cluster.migrated',
+  'cluster.default_applied',
   'manager.',
   'task.looping',
   'task.gave-up',

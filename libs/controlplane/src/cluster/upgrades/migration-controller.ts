@@ -82,13 +82,15 @@ export class MigrationController implements Controller {
   async #migrate(): Promise<void> {
     const { replica, clock, newId, nodeId, log } = this.#ports;
     const path = await this.#ports.keepCopy();
+    const node = nodeTitle(replica.store.view(), nodeId);
     const event: EventRecord = {
       type: 'event',
       atMs: clock.nowMs(),
       action: 'cluster.migrated',
       severity: 'info',
       target: { kind: 'cluster' },
-      message: `Cluster state migrated. The previous state is in ${path} on ${nodeTitle(replica.store.view(), nodeId)}`,
+      message: `Cluster state migrated. The previous state is in ${path} on ${node}`,
+      attributes: { path, node },
     };
     const plans = replica.store.planMigration({ nowMs: event.atMs });
     for (const planned of plans) {
