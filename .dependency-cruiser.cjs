@@ -410,7 +410,7 @@ module.exports = {
         pathNot: [
           '^$1/$2/',
           '^libs/controlplane/src/consensus/driver/thread/raft-thread\\.ts$',
-          '^libs/controlplane/src/(parts|testing/index|cluster/loops/testing/mini-cluster|[^/]+/[^/]+/index)\\.ts$',
+          '^libs/controlplane/src/(parts|migrations/compose-secrets|testing/index|cluster/loops/testing/mini-cluster|[^/]+/[^/]+/index)\\.ts$',
           '^libs/orchestrator/src/(checkers/index\\.ts$|control/)',
           '^libs/buildkit/src/patterns/index\\.ts$',
           '^libs/oci/src/(confined|tar|core/reference)\\.ts$',

@@ -59,11 +59,7 @@ test.each(['autoscale-labels', 'route-labels', 'domain-name'])(
       write: false,
       metafile: true,
     });
-    expect(
-      Object.keys(metafile.inputs).filter(
-        (path) => path.includes('node_modules'),
-      ),
-    ).toEqual([]);
+    expect(Object.keys(metafile.inputs).filter((path) => path.includes('node_modules'))).toEqual([]);
   },
 );
 

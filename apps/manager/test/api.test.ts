@@ -15,6 +15,7 @@ import { defined, isSwarmError } from '@skep/kernel';
 import { AppModule } from '../src/app.module.ts';
 import { OPERATION_KEY } from '../src/request/endpoint.decorator.ts';
 import { FakeCluster } from './fake-cluster.ts';
+import { withAllImages } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 const WEB = {
@@ -29,6 +30,7 @@ let admin: Record<string, string>;
 
 beforeAll(async () => {
   cluster = new FakeCluster();
+  cluster.first.streams = withAllImages;
   server = await TestApiServer.start(cluster.first);
   admin = await server.bearer('admin');
 });

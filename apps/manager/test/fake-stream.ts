@@ -1,5 +1,5 @@
-import type { StreamChannel, StreamInput, StreamItem } from '@skep/controlplane';
-import type { SwarmError } from '@skep/kernel';
+import type { StreamChannel, StreamInput, StreamItem, StreamRequest } from '@skep/controlplane';
+import { SwarmError } from '@skep/kernel';
 
 /** Stream whose agent side the test controls. */
 export class FakeStream implements StreamChannel {
@@ -67,4 +67,23 @@ export class FakeStream implements StreamChannel {
       this.#onClose = undefined;
     }
   }
+}
+
+/** The streams of nodes whose registries have every image, and that answer nothing else. */
+export function withAllImages(request: StreamRequest): FakeStream {
+  if (
+    request.kind !== 'host' ||
+    request.open.kind !== 'host' ||
+    request.open.question.ask !== 'resolveImage'
+  ) {
+    throw new SwarmError('unavailable', 'no agent answers');
+  }
+  const stream = new FakeStream();
+  stream.emit({
+    type: 'output',
+    channel: 'stdout',
+    data: Buffer.from(JSON.stringify({ digest: 'sha256:1' })),
+  });
+  stream.end();
+  return stream;
 }

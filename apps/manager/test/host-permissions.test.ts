@@ -6,6 +6,7 @@ import type { BodyOf, Client } from '@skep/contract';
 import type { HostPermission, ServiceSpec } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
+import { withAllImages } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 let cluster: FakeCluster;
@@ -16,6 +17,7 @@ let operator: Client;
 
 beforeEach(async () => {
   cluster = new FakeCluster();
+  cluster.first.streams = withAllImages;
   server = await TestApiServer.start(cluster.first);
   admin = server.client(await server.bearer('admin'));
   deployer = server.client(await server.bearer('deployer'));

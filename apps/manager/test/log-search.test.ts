@@ -109,6 +109,7 @@ describe('log search', () => {
       good: 'unreadable',
       silent: 'unreachable',
       unavailable: 'unreachable',
+      unimplemented: 'failed',
       resource_exhausted: 'busy',
     });
   });

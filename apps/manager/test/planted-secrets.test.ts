@@ -177,3 +177,32 @@ describe('secrets from every input path', () => {
     expect(denied.map(({ status }) => status)).toEqual([403, 403, 403]);
   });
 });
+
+test('the leader redacts stack sources that an earlier version stored', async () => {
+  const old = new FakeCluster();
+  old.commit((tx) =>
+    tx.create('stack', {
+      id: 'oldstack',
+      name: 'shop',
+      revision: 3,
+      source: SOURCE,
+      variables: VARIABLES,
+      deployedBy: 'ada',
+    }),
+  );
+  const upgraded = await TestApiServer.start(old.first);
+  try {
+    const headers = await upgraded.bearer('admin');
+    expect((await upgraded.request('GET', '/api/v1/stacks/shop/source', { headers })).text).not.toContain(
+      MARKER,
+    );
+    const stored = (): string => old.first.view((tx) => JSON.stringify(tx.get('stack', 'oldstack')));
+    await until('the text is cleaned', () => !stored().includes(MARKER));
+    expect(JSON.parse(stored())).toMatchObject({
+      revision: 3,
+      variables: { TAG: '1', WHOLE: '<unchanged>' },
+    });
+  } finally {
+    await upgraded.stop();
+  }
+});

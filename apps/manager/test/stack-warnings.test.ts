@@ -8,6 +8,7 @@ import { readStackText } from '@skep/controlplane/gitops';
 import { parseCompose, parseVariables, socketWarnings } from '@skep/controlplane/stacks';
 
 import { FakeCluster } from './fake-cluster.ts';
+import { withAllImages } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 const FOLDER = join(import.meta.dirname, '../../../tests/compose/files');
@@ -17,6 +18,7 @@ let admin: Client;
 
 beforeAll(async () => {
   const cluster = new FakeCluster();
+  cluster.first.streams = withAllImages;
   server = await TestApiServer.start(cluster.first);
   admin = server.client(await server.bearer('admin'));
 });

@@ -104,7 +104,7 @@ test.each(['viewer', 'operator'] as const)(
 test('forwarding to a task on the host network requires host.network', async () => {
   expect(await (await forward('t2')).frame('err')).toMatchObject({ code: 'permission_denied' });
   expect(requests).toEqual([]);
-  await server.local().call('patchCluster', { body: { deployerRights: ['host.network'] } });
+  await server.local().call('patchCluster', { body: { deployerPermissions: ['host.network'] } });
   await forward('t2');
   await until(() => requests.length === 1);
   expect(requests).toMatchObject([{ open: { taskId: 't2', allowsHostNetwork: true } }]);

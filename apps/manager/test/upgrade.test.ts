@@ -20,9 +20,9 @@ beforeAll(async () => {
   leader = await TestApiServer.start(cluster.managers[0]!);
   follower = await TestApiServer.start(cluster.managers[1]!);
   const folder = mkdtempSync(join(tmpdir(), 'skep-upgrade-'));
-  mkdirSync(join(folder, 'skep-0.2.0-linux-x64/files'), { recursive: true });
+  mkdirSync(join(folder, 'skep-1.2.0-linux-x64/files'), { recursive: true });
   const archive = join(folder, 'skep.tar.gz');
-  expect(spawnSync('tar', ['-czf', archive, '-C', folder, 'skep-0.2.0-linux-x64']).status).toBe(0);
+  expect(spawnSync('tar', ['-czf', archive, '-C', folder, 'skep-1.2.0-linux-x64']).status).toBe(0);
   file = readFileSync(archive);
   rmSync(folder, { recursive: true });
   cluster.commit((tx) => {
@@ -34,7 +34,7 @@ beforeAll(async () => {
         hostname: 'worker-1',
         platform: { architecture: 'x86_64' },
         resources: { nanoCpus: 1, memoryBytes: 1 },
-        engine: { version: '0.1.0', labels: { [UPGRADE_LABEL]: 'tar' } },
+        engine: { version: '1.1.0', labels: { [UPGRADE_LABEL]: 'tar' } },
       },
     });
   });
@@ -56,10 +56,10 @@ test('an administrator uploads a package through a follower, then plans, starts 
   const body = { packages: [digest] };
   expect(await upload(0, 50)).toEqual({ receivedBytes: 50 });
   await expect(admin.call('planUpgrade', { body })).rejects.toThrow('does not have the package');
-  expect(await upload(50, file.length)).toMatchObject({ package: { version: '0.2.0', kind: 'tar' } });
+  expect(await upload(50, file.length)).toMatchObject({ package: { version: '1.2.0', kind: 'tar' } });
 
   const plan = await admin.call('planUpgrade', { body });
-  expect(plan.nodes).toMatchObject([{ name: 'worker-1', version: '0.1.0', package: { digest } }]);
+  expect(plan.nodes).toMatchObject([{ name: 'worker-1', version: '1.1.0', package: { digest } }]);
   expect(plan.missing.length).toBe(2);
   await expect(admin.call('beginUpgrade', { body })).rejects.toThrow('--skip-missing');
   const begin = { body: { ...body, skipMissing: true } };
@@ -69,11 +69,11 @@ test('an administrator uploads a package through a follower, then plans, starts 
   const { item } = await operator.call('getUpgrade');
   expect(item).toMatchObject({
     state: 'running',
-    nodes: [{ name: 'worker-1', step: 'waiting', version: '0.1.0', targetVersion: '0.2.0' }],
+    nodes: [{ name: 'worker-1', step: 'waiting', version: '1.1.0', targetVersion: '1.2.0' }],
   });
   await expect(admin.call('resumeUpgrade')).rejects.toMatchObject({ code: 'failed_precondition' });
   expect((await admin.call('cancelUpgrade')).item.state).toBe('cancelled');
   expect(cluster.first.historyAfter(0).map(({ record }) => record)).toContainEqual(
-    expect.objectContaining({ action: 'upgrade.begin', detail: 'to 0.2.0' }),
+    expect.objectContaining({ action: 'upgrade.begin', detail: 'to 1.2.0' }),
   );
 });

@@ -50,4 +50,3 @@ export type { RouteTraffic } from './cluster/dispatcher/nodes/route-traffic.ts';
 export { lastChangeMs, observeQuorumLoss } from './cluster/membership/quorum-loss.ts';
 export { withAdmission, withHistory } from './consensus/state/state-access.ts';
 export { readSavedCluster } from './manager/startup/saved-cluster.ts';
-export { sourceMigration } from './migrations/compose-secrets.ts';

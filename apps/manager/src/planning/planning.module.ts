@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 
 import { Inject, Module } from '@nestjs/common';
 import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
+import { sourceMigration } from '@skep/controlplane/migrations';
 import {
   ComposeReader,
   ServicePlanner,
@@ -110,9 +111,11 @@ export function systemCaller({ hostname, newId }: Duties['ports']): Caller {
 export class PlanningModule {
   constructor(
     @Inject(Duties) duties: Duties,
+    @Inject(ComposeReader) compose: ComposeReader,
     @Inject(StackDeployer) stacks: StackDeployer<Caller>,
     @Inject(UNFILTERED_CONTROL_PLANE) controlPlane: ControlPlane,
   ) {
+    duties.add(sourceMigration({ ...duties.ports, compose }));
     const ports = {
       ...duties.ports,
       stacks,

@@ -46,7 +46,7 @@ function causesFor(store: TestStore, spec: ServiceSpec): Record<string, string |
 }
 
 const NO_KEY = 'it has not published a WireGuard key yet';
-const ONLY_ABLE = { able: undefined, unable: 'wg is not installed', old: NO_KEY, invalid: TOO_OLD };
+const ONLY_ABLE = { able: undefined, unable: 'wg is not installed', old: NO_KEY, invalid: NO_KEY };
 
 test('a task on an encrypted network fits only nodes with a valid key', () => {
   const task = { container: { image: 'sample' }, networks: [{ target: 'secret' }] };

@@ -35,9 +35,9 @@ test('returns a reference with a digest without a tag', () => {
   expect(exactImage('app@sha256:m-1', [on('a', imageOf('1', {}))])).toEqual({ image: 'app@sha256:m-1' });
 });
 
-test('cannot share a local image from an agent that reports no manifests', () => {
+test('cannot share a local image without a manifest', () => {
   const old = on('a', imageOf('1', { manifest: undefined }));
-  expect(() => exactImage('app', [old])).toThrow(/Skep version on a is too old to share app:latest/);
+  expect(() => exactImage('app', [old])).toThrow('app:latest on a has no digest');
   expect(exactImage('app', [old, on('b', imageOf('1', {}))])).toMatchObject({ image: 'app@sha256:m-1' });
 });
 
