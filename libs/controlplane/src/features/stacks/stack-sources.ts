@@ -61,17 +61,19 @@ export class StackSources {
   /** Returns the Compose file of a revision. For a stack that was deployed without one, it is generated. */
   async source(name: string, revision?: number): Promise<StackSourceView> {
     const stack = this.#ports.view((tx) => resolveStack(tx, name));
-    return revision !== undefined && revision !== stack.revision
-      ? await this.#ports.history.stackSource(stack.id, revision)
-      : defined({
-          name: stack.name,
-          revision: stack.revision,
-          source: stack.source ?? (await this.export(stack.name)),
-          variables: stack.variables,
-          deployedBy: stack.deployedBy,
-          deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs,
-          message: stack.message,
-        });
+    if (revision !== undefined && revision !== stack.revision) {
+      return this.#ports.history.stackSource(stack.id, revision);
+    }
+    const source = stack.source ?? (await this.export(stack.name));
+    return defined({
+      name: stack.name,
+      revision: stack.revision,
+      deployedBy: stack.deployedBy,
+      deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs,
+      message: stack.message,
+      // The migration that removes secrets from stored files runs in the background, so a read must not rely on it.
+      ...(await this.#ports.compose.clean(source, stack.variables ?? {})),
+    });
   }
 
   /**
