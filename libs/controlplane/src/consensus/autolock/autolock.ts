@@ -64,9 +64,7 @@ export class Autolock {
     if (isDeepEqual(key, this.#current)) {
       return;
     }
-    await this.#ports.rekeyFiles(this.#current, key).catch((error: unknown) => {
-      log.warn({ err: errorMessage(error) }, 'failed to apply the autolock setting to the copy of the state');
-    });
+    await this.#ports.rekeyFiles(this.#current, key);
     await raft.setKeyEncryptionKey(key);
     this.#current = key;
     log.info(

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -31,4 +31,20 @@ test('the passphrase of the copy is on disk only while autolock is off', async (
 
   await copy.rekey(key, undefined);
   expect(await open(readFileSync(passphrasePath, 'utf8'))).toBe('state');
+}, 30_000);
+
+test('a failed write is reported so that it is retried, and a damaged copy does not hold up autolock', async () => {
+  const copy = new MigrationCopy(directory);
+  const passphrasePath = join(directory, 'before-migration.passphrase');
+  const key = new Uint8Array(32).fill(2);
+  await copy.write(undefined, (passphrase) =>
+    encryptBackup(Buffer.from('state'), { clusterId: 'c', logIndex: 1, createdAtMs: 1 }, passphrase),
+  );
+  mkdirSync(`${copy.path}.tmp`);
+  await expect(copy.rekey(undefined, key)).rejects.toThrow('EISDIR');
+  expect(existsSync(passphrasePath)).toBe(true);
+
+  writeFileSync(copy.path, 'damaged');
+  await copy.rekey(undefined, key);
+  expect(existsSync(passphrasePath)).toBe(false);
 }, 30_000);

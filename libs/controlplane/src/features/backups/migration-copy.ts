@@ -2,13 +2,16 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { readTextIfPresent } from '@skep/io/fs';
+import { isSwarmError } from '@skep/kernel';
+
 import { formatUnlockKey } from '../../consensus/autolock/unlock-key.ts';
 import { syncDirectorySync, writeFileDurably } from '../../consensus/wal/durable-file.ts';
 import { encryptBackup, openBackup } from './format/backup-file.ts';
 
 /**
  * The backup that the leader keeps of the state before its migration, for a restore with the previous release. It is as
- * well protected as the Raft log: its passphrase is the unlock key if autolock is enabled, and is stored beside it otherwise.
+ * well protected as the Raft log: its passphrase is the unlock key if autolock is enabled, and is stored next to it otherwise.
  */
 export class MigrationCopy {
   readonly path: string;
@@ -36,16 +39,25 @@ export class MigrationCopy {
     if (!existsSync(this.path)) {
       return;
     }
-    const stored = existsSync(this.#passphrasePath) ? readFileSync(this.#passphrasePath, 'utf8') : undefined;
-    const passphrase = stored ?? (previous && formatUnlockKey(previous)) ?? '';
+    const passphrase =
+      readTextIfPresent(this.#passphrasePath) ?? (previous && formatUnlockKey(previous)) ?? '';
     if (next === undefined) {
       this.#storePassphrase(passphrase);
       return;
     }
     const [file, unlockKey] = [readFileSync(this.path), formatUnlockKey(next)];
-    const { data, header } = await openBackup(file, passphrase).catch(() => openBackup(file, unlockKey));
-    const { clusterId, logIndex, createdAtMs } = header;
-    writeFileDurably(this.path, [await encryptBackup(data, { clusterId, logIndex, createdAtMs }, unlockKey)]);
+    const opened = await openBackup(file, passphrase).catch((error: unknown) => {
+      // The copy already has the next key, or is damaged.
+      if (!isSwarmError(error)) {
+        throw error;
+      }
+    });
+    if (opened !== undefined) {
+      const { clusterId, logIndex, createdAtMs } = opened.header;
+      writeFileDurably(this.path, [
+        await encryptBackup(opened.data, { clusterId, logIndex, createdAtMs }, unlockKey),
+      ]);
+    }
     this.#storePassphrase(undefined);
   }
 
