@@ -14,7 +14,7 @@ export interface Release {
   readonly unbundledPackages: readonly string[];
 }
 
-/** The only release that runs beside the current build, and whose programs work with it. */
+/** The only release that runs in one cluster with the current build, and whose programs work with it. */
 export const PREVIOUS: Release = {
   version: '0.4.0',
   commit: '86b426ea707f2b9f3fe8acec4fd2f3cb258857c9',

@@ -8,7 +8,7 @@ export const SESSION_LEVEL = 11;
 export const SESSION_LEVEL_MIN = 10;
 
 /**
- * The level of the replicated state that this manager reads and writes. It runs beside managers of the previous release
+ * The level of the replicated state that this manager reads and writes. It runs in one cluster with managers of the previous release
  * until the last of them is upgraded.
  */
 export const MANAGER_LEVEL = 9;

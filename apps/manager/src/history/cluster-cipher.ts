@@ -5,7 +5,7 @@ import { HistoryCipher } from './history-cipher.ts';
 
 /** @throws SwarmError `unavailable` until a joining manager has received the cluster's state. */
 export function historyCipherOf(state: Pick<ControlPlane, 'view'>): HistoryCipher {
-  const [cluster] = state.view((tx) => tx.list('cluster'));
+  const cluster = state.view((tx) => tx.cluster());
   if (cluster === undefined) {
     throw new SwarmError('unavailable', 'this manager has not received the cluster state yet');
   }

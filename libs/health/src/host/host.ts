@@ -10,7 +10,7 @@ export interface HostState {
   readonly nodeId?: string;
   readonly error?: string;
   readonly conditions?: readonly ObservedCondition[];
-  /** Whether the node has a session with the leader.  */
+  /** Whether the node has a session with the leader. */
   readonly isConnected?: boolean;
   readonly certificateProblem?: string;
   readonly networkProblems?: readonly string[];

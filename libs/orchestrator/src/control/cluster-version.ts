@@ -36,7 +36,7 @@ export function describeMixedManagers(outdated: readonly Node[]): string {
   }
   return tooOld.length === 0
     ? `${start}: upgrade or demote ${names(outdated)}`
-    : `${start}, which cannot run beside versions before ${PREVIOUS_RELEASE}: on ${names(tooOld)}, stop Skep, install the new version and start it`;
+    : `${start}, which cannot run in one cluster with versions before ${PREVIOUS_RELEASE}: on ${names(tooOld)}, stop Skep, install the new version and start it`;
 }
 
 /**

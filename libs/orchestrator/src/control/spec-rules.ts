@@ -40,7 +40,7 @@ function violationOf({ assert }: SpecRule, spec: ServiceSpec): SwarmError | unde
   }
 }
 
-/** The input of the rules for labels.  */
+/** The input of the rules for labels. */
 export function skepLabelsOf({ labels, task }: ServiceSpec): unknown {
   return [labels, task.container.labels].map((all = {}) =>
     Object.fromEntries(

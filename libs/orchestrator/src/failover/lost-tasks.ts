@@ -31,7 +31,7 @@ import { runsAtMostOnce } from './start-gates.ts';
 
 /** A running replacement is drained only after the node has been back this long, in case it disappears again. */
 const STABLE_MS = 3_000;
-/** How long a returned node has to report a task.  */
+/** How long a returned node has to report a task. */
 const REPORT_TIMEOUT_MS = 30_000;
 
 type LostInput = Pick<ReconcileInput, 'service' | 'tasks' | 'nowMs' | 'eviction'>;

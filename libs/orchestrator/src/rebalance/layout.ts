@@ -7,7 +7,7 @@ import type { NodeInfo } from '../scheduler/node-info.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { attributeReader } from '../scheduler/spread.ts';
 
-/** The scheduler's requirements for a task that moves.  */
+/** The scheduler's requirements for a task that moves. */
 export function moveDemandOf(tx: ReadTx, nodes: NodeSet, service: Service): Demand {
   return nodes.withAddressHolders(demandOf(tx, service, { spec: service.spec.task }));
 }

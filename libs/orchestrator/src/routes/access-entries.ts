@@ -4,7 +4,7 @@ import type { ReadTx } from '@skep/store';
 
 import { basicAuthUsersOf } from './basic-auth-users.ts';
 
-/** The users and allowed networks that a proxy holds.  */
+/** The users and allowed networks that a proxy holds. */
 export const ACCESS_ENTRIES_MAX = 200_000;
 
 /** Counts the users and allowed networks of all routes. `change` replaces or adds the spec of one service. */

@@ -7,7 +7,7 @@ import { demandOf } from './demand.ts';
 import { NodeSet } from './node-set.ts';
 import { scheduleGroup } from './schedule.ts';
 
-/** Builds nodes h1, h2, ... at 10.0.0.1, 10.0.0.2, ...  */
+/** Builds nodes h1, h2, ... at 10.0.0.1, 10.0.0.2, ... */
 function createNodes(count: number): NodeSet {
   const store = new TestStore();
   for (let number = 1; number <= count; number += 1) {

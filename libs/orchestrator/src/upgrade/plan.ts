@@ -116,7 +116,7 @@ function downgradeBlockers(managers: readonly Node[], planned: readonly PlannedN
   const installs = (range: string, { package: target }: PlannedNode): boolean =>
     target !== undefined && satisfies(coerce(target.version) ?? '', range);
   if (planned.some((node) => installs(`<${PREVIOUS_RELEASE}`, node))) {
-    return [`this version cannot run beside versions before ${PREVIOUS_RELEASE}`];
+    return [`this version cannot run in one cluster with versions before ${PREVIOUS_RELEASE}`];
   }
   const isMigrated = managers.every(({ manager }) => manager?.level === MANAGER_LEVEL);
   const isUndone = planned.some(

@@ -467,7 +467,9 @@ describe('upgrade preconditions', () => {
     hosts.run((tx) => tx.patch('node', id, { manager: { ...tx.get('node', id)!.manager!, level } }));
 
   test('rejects a version before the previous release', () => {
-    expect(blockersOf('0.3.9')).toEqual([expect.stringContaining('cannot run beside versions before')]);
+    expect(blockersOf('0.3.9')).toEqual([
+      expect.stringContaining('cannot run in one cluster with versions before'),
+    ]);
   });
 
   test('allows the previous release on managers only until the last one is upgraded', () => {

@@ -12,7 +12,7 @@ import { UpgradeExtension } from '../upgrades/upgrade-extension.ts';
 import { AvailabilityExtension } from './availability-extension.ts';
 import type { CombinedScenario, Feature } from './combined-scenario.ts';
 
-/** Returns the extensions of a scenario's features.  */
+/** Returns the extensions of a scenario's features. */
 export function combinedExtensions(scenario: CombinedScenario): Extensions {
   const extensionsOf = (feature: Feature): Extensions => {
     switch (feature) {

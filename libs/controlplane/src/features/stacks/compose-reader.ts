@@ -64,7 +64,7 @@ export class ComposeReader {
     return response.result;
   }
 
-  /** Removes the secrets from a stored file, for migrations. @throws SwarmError like {@link read}. */
+  /** Removes the secrets from a stored file. @throws SwarmError like {@link read}. */
   async clean(source: string, variables: Readonly<Record<string, string>>): Promise<StoredText> {
     const response = await this.#submit({ kind: 'clean', source, variables }, source.length);
     return response.stored;

@@ -5,14 +5,12 @@ import type { WriteTx } from '@skep/store';
 import type { Logger } from 'pino';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
-import { waitForLeadership } from './until-leading.ts';
 
-/** Completes a forced new cluster once Raft has a single member: demotes the lost managers to workers. Idempotent. */
+/** Completes a forced new cluster once its only member leads: demotes the lost managers to workers. Idempotent. */
 export async function finishForcedStart(
-  manager: Pick<ControlPlane, 'nodeId' | 'status' | 'view' | 'update'>,
+  manager: Pick<ControlPlane, 'nodeId' | 'view' | 'update'>,
   options: { readonly newId: () => string; readonly log: Logger },
 ): Promise<void> {
-  await waitForLeadership(manager);
   const hasLost = manager.view((tx) =>
     tx.list('node').some(({ id, spec }) => id !== manager.nodeId && spec.role === 'manager'),
   );
