@@ -15,7 +15,7 @@ import {
   withValue,
   type RouteRow,
 } from './route-rows.ts';
-import { EMPTY_FORM, completeForm, type ServiceForm } from './service-form.ts';
+import type { ServiceForm } from './service-form.ts';
 
 const row = (name: string, values: RouteRow['values']): RouteRow => ({ name, values });
 
@@ -79,11 +79,6 @@ describe('routes and labels', () => {
       'skep.domain.port': '9090',
       'skep.domain-api': 'a.test/v2',
     });
-  });
-
-  test('a draft from before routes existed can be resumed', () => {
-    const { routes: _routes, ...draft } = { ...EMPTY_FORM, image: 'nginx' };
-    expect(toSpec(completeForm(draft as ServiceForm)).errors).toEqual([]);
   });
 });
 

@@ -5,9 +5,8 @@ import { ServiceSpec } from '@skep/model';
 import { applyPatch, diffPatch } from '../changes/patch.ts';
 import { fromSpec } from './form-from-spec.ts';
 import { toSpec } from './form-to-spec.ts';
-import { EMPTY_FORM, completeForm, type ServiceForm } from './service-form.ts';
+import { EMPTY_FORM, type ServiceForm } from './service-form.ts';
 import { optionValues } from './spec-options.ts';
-import { presetOf } from './update-presets.ts';
 
 const FULL = ServiceSpec.parse({
   name: 'db',
@@ -137,14 +136,4 @@ test.each([
 ])('rejects the tmpfs option %o', (option, error) => {
   const mounts = [{ type: 'tmpfs', source: '', target: '/tmp', readOnly: false, ...option }] as const;
   expect(toSpec({ ...EMPTY_FORM, image: 'web', mounts }).errors).toEqual([{ field: 'mounts', ...error }]);
-});
-
-test('a draft of an earlier version keeps its networks', () => {
-  expect(completeForm({ ...EMPTY_FORM, networks: ['back'] }).networks).toEqual([{ name: 'back' }]);
-});
-
-test('a draft of an earlier version keeps its update policy', () => {
-  const form = completeForm({ image: 'web', update: 'careful' } as unknown as ServiceForm);
-  expect(presetOf(form)).toBe('careful');
-  expect(toSpec(form).spec.update).toMatchObject({ order: 'start-first', failureAction: 'rollback' });
 });

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 
 import { listEnvFile } from '@skep/compose/env-file';
 
-import { completeForm, EMPTY_FORM } from './service-form.ts';
 import { envOfRows, variableErrors, variableRowOf, withEntries } from './variable-rows.ts';
 
 const imported = (text: string, env: readonly string[] = []) =>
@@ -36,9 +35,4 @@ test('an invalid line gets a row with its number', () => {
     { code: 'envQuote', detail: '5' },
     undefined,
   ]);
-});
-
-test('converts the text of an earlier draft', () => {
-  const { env } = completeForm({ ...EMPTY_FORM, env: '# comment\nexport A=1\nB="two words"' });
-  expect(envOfRows(env)).toEqual(['A=1', 'B=two words']);
 });

@@ -4,8 +4,9 @@ import { useEffect, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { routeLabelsOf } from '../../api/use-domains.ts';
+import { completeForm } from '../../edit/service/migrations/complete-form.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
-import { completeForm, type ServiceForm } from '../../edit/service/service-form.ts';
+import type { ServiceForm } from '../../edit/service/service-form.ts';
 import {
   countChanges,
   redactStaged,
