@@ -79,14 +79,11 @@ export function privilegesToDocker(privileges: Privileges): DockerPrivileges {
 
 /** Docker clients send a seccomp profile as base64. The cluster stores its JSON. */
 function profileFromDocker(profile: string | undefined): string | undefined {
-  return profile === undefined || profile.includes('{')
-    ? profile
+  return profile === undefined
+    ? undefined
     : new TextDecoder().decode(decodeBase64(profile, 'Privileges.Seccomp.Profile'));
 }
 
-/** A stored profile that is already base64 is returned unchanged. */
 function profileToDocker(profile: string | undefined): string | undefined {
-  return profile === undefined || /^(?:[A-Za-z0-9+/=]{4})*$/.test(profile)
-    ? profile
-    : encodeBase64(new TextEncoder().encode(profile));
+  return profile === undefined ? undefined : encodeBase64(new TextEncoder().encode(profile));
 }
