@@ -225,7 +225,8 @@ function tablesOf(clusterId: string, history: readonly HistoryEntry[], cipher: H
         break;
       }
       case 'stackRevision': {
-        const { type: _type, atMs: _atMs, variables = null, message = null, ...rest } = record;
+        const encrypted = cipher.encrypt(record);
+        const { type: _type, atMs: _atMs, variables = null, message = null, ...rest } = encrypted;
         tables.stackRevision.push({ ...common, ...rest, variables, message });
         break;
       }
