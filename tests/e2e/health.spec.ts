@@ -21,7 +21,14 @@ const RESOLVE_DELAY_MS = 120_000;
 const FOLLOWER = consoleUrl('h2');
 const USER = `ada${String(process.pid)}`;
 const CLI_LISTS = new Set(['service', 'stack', 'node', 'domain']);
-const CONSOLE_LISTS = new Set([...CLI_LISTS, 'volume', 'certificate']);
+const CONSOLE_LISTS = new Map([
+  ['service', 'services?'],
+  ['stack', '?'],
+  ['node', 'nodes?'],
+  ['domain', 'domains?'],
+  ['volume', 'volumes?'],
+  ['certificate', 'domains?tab=certificates&'],
+]);
 
 let cluster: Cluster;
 let receiver: WebhookReceiver;
@@ -102,17 +109,17 @@ async function expectShown(page: Page, finding: FindingView, isShown: boolean): 
   expect(Object.entries(places), output).toEqual(Object.keys(places).map((name) => [name, isShown]));
 
   const { code, severity, subject } = finding;
+  const list = CONSOLE_LISTS.get(subject.kind);
   await page.goto(`${FOLLOWER}/health`);
   await expect(page.getByRole('heading', { name: 'Checks' })).toBeVisible();
   await expect(page.locator(`li[data-finding="${code}"]`).first()).toBeAttached({ attached: isShown });
   if (
     isShown &&
     severity !== 'info' &&
-    CONSOLE_LISTS.has(subject.kind) &&
+    list !== undefined &&
     finding.check !== 'CA' &&
     finding.check !== 'Docker API'
   ) {
-    const list = subject.kind === 'certificate' ? 'domains?tab=certificates&' : `${subject.kind}s?`;
     await page.goto(`${FOLLOWER}/${list}project=${projectOf(finding)}`);
     await expect(page.locator(`tr [data-finding="${code}"]`).first()).toBeVisible();
   }

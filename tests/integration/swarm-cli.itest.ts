@@ -125,13 +125,13 @@ describe.concurrent('waiting for convergence', () => {
 });
 
 describe('service revisions', () => {
-  test('rollback accepts a revision number or a version', async () => {
+  test('rollback accepts a revision number or ID', async () => {
     await swarmOk('service', 'update', '--env-add', 'LEVEL=2', 'back');
     let versions: string[][] = [];
     await waitUntil(
       'the history has the update',
       async () => {
-        const format = '{{.Number}} {{.Version}} {{json .Spec.Task.Container.Env}}';
+        const format = '{{.Number}} {{.RevisionId}} {{json .Spec.Task.Container.Env}}';
         const list = await swarmOk('service', 'history', '--format', format, 'back');
         versions = list.split('\n').map((line) => line.split(' '));
         return versions[0]?.[2]?.includes('LEVEL=2') === true;
@@ -223,7 +223,7 @@ describe('subcommands', () => {
     await swarmOk(...remedy.split(' '));
     const created = await deploy();
     expect(created, created.stderr).toMatchObject({ exitCode: 0 });
-    expect(await swarmOk('info', '--format', '{{.DeployerRights}}')).toContain('host.paths');
+    expect(await swarmOk('info', '--format', '{{.DeployerPermissions}}')).toContain('host.paths');
     await swarmOk('service', 'rm', '--detach', 'reader');
   });
 

@@ -90,18 +90,18 @@ test('previews an upgrade, stops at a failed node, and resumes to completion', a
   manager,
   faults,
 }) => {
-  mkdirSync(join(folder, 'skep-0.2.0-linux-x64'));
-  const file = join(folder, 'skep-0.2.0-linux-x64.tar.xz');
-  expect(spawnSync('tar', ['-cJf', file, '-C', folder, 'skep-0.2.0-linux-x64']).status).toBe(0);
+  mkdirSync(join(folder, 'skep-0.6.0-linux-x64'));
+  const file = join(folder, 'skep-0.6.0-linux-x64.tar.xz');
+  expect(spawnSync('tar', ['-cJf', file, '-C', folder, 'skep-0.6.0-linux-x64']).status).toBe(0);
   manager.upgrades?.broken.add('worker-2');
   await openLive(page, '/settings/upgrade');
-  await expect(page.getByRole('heading', { name: 'All 7 nodes run 0.1.0' })).toBeVisible();
+  await expect(page.getByRole('heading', { name: 'All 7 nodes run 0.5.0' })).toBeVisible();
   await page.getByRole('button', { name: 'Upgrade cluster' }).click();
   const dialog = page.getByRole('dialog');
   // setInputFiles ignores the filter of the file picker.
   await expect(dialog.getByLabel('Packages')).toHaveAttribute('accept', /\.xz\b/);
   await dialog.getByLabel('Packages').setInputFiles(file);
-  await expect(dialog.getByText('0.2.0 for amd64')).toBeVisible();
+  await expect(dialog.getByText('0.6.0 for amd64')).toBeVisible();
   await expect(dialog.getByRole('listitem').last()).toContainText('manager-1');
   await dialog.getByRole('button', { name: 'Upgrade 7 nodes' }).click();
   // Speed up the simulated time.
@@ -113,7 +113,7 @@ test('previews an upgrade, stops at a failed node, and resumes to completion', a
   await expect(reason).toContainText('No space left on device');
   await expect(page.getByRole('row', { name: /^Upgraded worker-1 / })).toBeVisible();
   await page.getByRole('button', { name: 'Resume' }).click();
-  await expect(page.getByRole('heading', { name: 'All 7 nodes run 0.2.0' })).toBeVisible();
+  await expect(page.getByRole('heading', { name: 'All 7 nodes run 0.6.0' })).toBeVisible();
   clearInterval(fastForward);
   expect(faults).toEqual([]);
 });
@@ -130,7 +130,7 @@ test('a viewer sees all settings, with every action disabled', async ({ page, co
     ['managers', '3 managers, 3 reachable', /^make leader/i],
     ['registries', 'docker-credential-ecr-login', /credentials/i],
     ['backups', '/mnt/backups', /^(back up now|edit|disable|verify)/i],
-    ['upgrade', 'All 7 nodes run 0.1.0', /upgrade cluster/i],
+    ['upgrade', 'All 7 nodes run 0.5.0', /upgrade cluster/i],
   ] as const) {
     await openLive(page, `/settings/${path}`);
     await expect(page.getByText(seen).first()).toBeVisible();

@@ -181,7 +181,7 @@ function nodeFields(name: string, index: number) {
       platform: { architecture: 'x86_64', os: 'linux' },
       resources: { nanoCpus: 8_000_000_000, memoryBytes: 16 * 1024 ** 3 },
       engine: {
-        version: '0.1.0',
+        version: '0.5.0',
         labels: { [UPGRADE_LABEL]: 'tar', [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) },
       },
     },
