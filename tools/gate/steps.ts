@@ -293,7 +293,7 @@ const SUITES: readonly Suite[] = [
     paths: ['tests/packaging'],
   },
   { step: 'managers', id: 'controlplane', paths: ['libs/controlplane'] },
-  { step: 'simulation', id: 'simulator', paths: ['libs/sim'] },
+  { step: 'simulation', paths: ['libs/sim'] },
   { step: 'images', id: 'images', paths: ['libs/oci'] },
   { step: 'host', id: 'host', needs: ['programs'], inputs: ['docker-dev'], paths: [] },
   { step: 'network', paths: ['agent/src/network'] },
