@@ -20,8 +20,8 @@ const fixture = new LabFixture({ hosts: 4, managers: 3, readsHistory: false });
 vi.setConfig({ testTimeout: 400_000 });
 
 const HOSTS = ['h1', 'h2', 'h3', 'h4'];
-const OLD = '0.1.0';
-const NEW = '0.1.1-next';
+const OLD = '0.5.0';
+const NEW = '0.5.1-next';
 /** How long each upgraded host is watched before the next one starts. */
 const MONITOR = testSize({ gate: '200ms', soak: '2s' });
 

@@ -55,10 +55,10 @@ test('saves only the failover settings that were edited', async ({ page, manager
   await dialog.getByLabel('Failover hold').fill('25h');
   await expect(dialog.getByRole('button', { name: 'Save' })).toBeDisabled();
   await dialog.getByLabel('Failover hold').fill('90s');
-  await dialog.getByLabel('Network volume failover').uncheck();
+  await dialog.getByLabel('Network volume failover').check();
   await dialog.getByRole('button', { name: 'Save' }).click();
-  await expect(page.getByText('Off: a single writer waits')).toBeVisible();
-  expect(manager.world.view.cluster()?.failover).toEqual({ holdTimeoutMs: 90_000, networkVolumes: false });
+  await expect(page.getByText('On: two tasks may write to one volume')).toBeVisible();
+  expect(manager.world.view.cluster()?.failover).toEqual({ holdTimeoutMs: 90_000, networkVolumes: true });
 });
 
 test('the dialogs to demote and remove a manager predict the loss of quorum', async ({
