@@ -250,7 +250,7 @@ test('a service plan lists host access as a blocker or a warning', async () => {
   });
 });
 
-test("a registry on the host's loopback needs host.network, except in an upgraded cluster", async () => {
+test("a registry on the host's loopback needs host.network, unless restrictLoopback is off", async () => {
   const resolve = (host: string) =>
     Promise.resolve([{ address: host === 'inner.test' ? '127.0.1.1' : '192.0.2.1' }]);
   const lookup = vi.spyOn(dns, 'lookup').mockImplementation(resolve as never);

@@ -7,6 +7,7 @@ import type { Client } from '@skep/contract';
 import { GitServer } from '@skep/controlplane/testing';
 
 import { FakeCluster } from './fake-cluster.ts';
+import { withAllImages } from './fake-stream.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 /*
@@ -42,6 +43,7 @@ let admin: Client;
 let webhook: { path: string; secret: string };
 
 beforeAll(async () => {
+  cluster.first.streams = withAllImages;
   await server.start();
   server.login = `ann:${PASSWORD}`;
   server.commit(FILES, 'Open the shop');
@@ -168,7 +170,7 @@ test('a secret with the label skep.git-hosts is sent only to those hosts', async
   expect((await plan(server.address())).blockers).toEqual([]);
 });
 
-test('a git server on the loopback needs host.network, except in an upgraded cluster', async () => {
+test('a git server on the loopback needs host.network, unless restrictLoopback is off', async () => {
   const deployer = leader.client(await leader.bearer('deployer'));
   const plan = (address = server.address()) =>
     deployer.call('planStackGit', { params, body: { address, paths: ['deploy'], secret: 'repo' } });
