@@ -1,8 +1,8 @@
 import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
-import { decodeJsonHeader } from './base64.ts';
 import { compact, parseBody } from './body.ts';
+import { decodeJsonHeader } from './json-header.ts';
 import { DockerAuthConfig } from './registry-auth.ts';
 import { formatTimeMs } from './timestamps.ts';
 

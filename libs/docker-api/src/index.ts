@@ -97,7 +97,6 @@ export {
   type DockerNode,
   type DockerTlsInfo,
 } from './node.ts';
-export { decodeBase64, encodeBase64 } from './base64.ts';
 export {
   DockerPayloadSpec,
   payloadFromDocker,

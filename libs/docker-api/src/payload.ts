@@ -1,8 +1,7 @@
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, decodeBase64, encodeBase64 } from '@skep/kernel';
 import type { ObjectMeta } from '@skep/model';
 import { z } from 'zod';
 
-import { decodeBase64, encodeBase64 } from './base64.ts';
 import { compact } from './body.ts';
 import { metaToDocker, type DockerMeta } from './meta.ts';
 import { DockerDriver } from './task-spec.ts';

@@ -1,7 +1,7 @@
+import { decodeBase64, encodeBase64 } from '@skep/kernel';
 import type { ContainerSpec } from '@skep/model';
 import { z } from 'zod';
 
-import { decodeBase64, encodeBase64 } from './base64.ts';
 import { compact, orOmit } from './body.ts';
 
 type Privileges = NonNullable<ContainerSpec['privileges']>;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
-import { decodeJsonHeader } from './base64.ts';
 import { parseBody } from './body.ts';
+import { decodeJsonHeader } from './json-header.ts';
 
 /** Registry credentials: the body of `POST /auth`, and base64-encoded the `X-Registry-Auth` header. */
 export const DockerAuthConfig = z.object({

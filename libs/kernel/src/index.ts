@@ -1,5 +1,6 @@
 export { assert, assertNever, present, InvariantError, INVARIANT_EXIT_CODE } from './assert.ts';
 export { backoffMs, type BackoffPolicy } from './backoff.ts';
+export { decodeBase64, encodeBase64, isBase64 } from './base64.ts';
 export { ManualClock, isFromFuture, isWithinLast, type Clock } from './clock.ts';
 export { closest, didYouMean } from './closest.ts';
 export { decodeCbor, encodeCbor } from './codec.ts';

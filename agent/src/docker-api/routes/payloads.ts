@@ -1,8 +1,6 @@
 import type { BodyOf, ResponseOf } from '@skep/contract';
 import {
   DockerPayloadSpec,
-  decodeBase64,
-  encodeBase64,
   matchesExactly,
   matchesLabels,
   matchesPrefix,
@@ -12,7 +10,7 @@ import {
   type Filters,
   type PayloadObject,
 } from '@skep/docker-api';
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, decodeBase64, encodeBase64 } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';

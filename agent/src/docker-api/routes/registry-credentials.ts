@@ -1,4 +1,5 @@
-import { decodeBase64, parseRegistryAuth, type DockerAuthConfig } from '@skep/docker-api';
+import { parseRegistryAuth, type DockerAuthConfig } from '@skep/docker-api';
+import { decodeBase64 } from '@skep/kernel';
 
 import type { RegistryCredentials } from '../../engine/api/image-api.ts';
 import type { Exchange } from '../http/exchange.ts';

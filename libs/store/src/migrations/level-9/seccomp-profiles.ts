@@ -1,8 +1,7 @@
+import { decodeBase64, isBase64 } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
 
 import type { MigrationStep } from '../migration.ts';
-
-const BASE_64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=|[A-Za-z0-9+/]{4})$/;
 
 /**
  * Up to 0.2.0, a seccomp profile from a Docker client was stored in base64. No container can start with such a profile, so
@@ -23,10 +22,10 @@ export const seccompProfiles: MigrationStep = {
 function decoded(spec: ServiceSpec): ServiceSpec {
   const { container } = spec.task;
   const { privileges } = container;
-  if (privileges?.seccomp?.profile === undefined || !BASE_64.test(privileges.seccomp.profile)) {
+  if (privileges?.seccomp?.profile === undefined || !isBase64(privileges.seccomp.profile)) {
     return spec;
   }
-  const bytes = Uint8Array.from(atob(privileges.seccomp.profile), (character) => character.charCodeAt(0));
+  const bytes = decodeBase64(privileges.seccomp.profile, 'seccomp.profile');
   const seccomp = { ...privileges.seccomp, profile: new TextDecoder().decode(bytes) };
   return {
     ...spec,
