@@ -11,7 +11,6 @@ import {
   resumeUpgrade,
 } from '@skep/orchestrator/control/upgrade';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
-import { takeoverDuty } from '../swarm/sim-takeover.ts';
 
 import { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-holds.ts';
 import { drawLatencyMs } from '../raft/sim-network.ts';
@@ -46,7 +45,7 @@ export class UpgradeExtension implements WorldExtension {
   readonly #hosts: ReadonlyMap<string, HostUpgrader>;
   /** The managers that have the package on their disk. */
   readonly #holders = new Set<string>();
-  readonly #figures = { upgradeFailovers: 0, takeovers: 0 };
+  readonly #figures = { upgradeFailovers: 0 };
   #upgrade: Upgrade | undefined;
   #lastId = 0;
   readonly #ids = { newId: (): string => `upgrade${String((this.#lastId += 1))}` };
@@ -88,9 +87,8 @@ export class UpgradeExtension implements WorldExtension {
     const service = this.#newService(manager);
     ports.onApplied((applied) => service.onApplied(applied));
     manager.dispatcher.onSession((id) => service.loop.current?.onSession(id));
-    const takeover = takeoverDuty(this.#context, manager, () => (this.#figures.takeovers += 1));
     const onElected: LeaderDuty = { start: () => this.#onElected(manager), stop: () => undefined };
-    return { leader: [service.loop, onElected], follower: [takeover] };
+    return { leader: [service.loop, onElected] };
   }
 
   onApplied(tx: ReadTx, { events }: AppliedEntry): void {
