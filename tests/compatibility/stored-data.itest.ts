@@ -12,7 +12,7 @@ import { DatabaseFixture, type Installation } from '@skep/manager/testing';
 import { LabFixture } from '../integration/lab-fixture.ts';
 import { installationsFor, readTables, withHistory } from './history-database.ts';
 import { HostPrograms, hasPostgresOf, runReleasedCli, waitForManager } from './host-programs.ts';
-import { RELEASES } from './releases.ts';
+import { PREVIOUS, RELEASES } from './releases.ts';
 import {
   EVENTUALLY,
   PAGE,
@@ -29,8 +29,11 @@ import {
 
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 400_000 });
 
+/** The data of the first release passes through every migration. */
+const TESTED = isFirstTier() ? [...RELEASES.slice(0, 1), PREVIOUS] : RELEASES;
+
 /** One manager only: in a larger cluster the leader would repair what a follower failed to read from its disk. */
-describe.each(RELEASES)('data stored by $version', (release) => {
+describe.each(TESTED)('data stored by $version', (release) => {
   const fixture = new LabFixture({ hosts: 1, managers: 1, isBare: true, readsHistory: true });
   const host = (): Host => fixture.lab.host('h1');
   const file = (name: string): string => join(fixture.lab.paths.root, name);
@@ -208,7 +211,7 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     },
   );
 
-  if (!isFirstTier() || release === RELEASES.at(-1)) {
+  if (!isFirstTier() || release === PREVIOUS) {
     test('is restored from its backup by the current manager', async () => {
       await fixture.dockerOk('h1', 'service rm web db');
       await restore('complete.backup', VERSION);
@@ -221,7 +224,7 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     });
   }
 
-  if (!isFirstTier() && release === RELEASES.at(-1)) {
+  if (!isFirstTier() && release === PREVIOUS) {
     test('does not stop the cluster if no installed PostgreSQL can read it', async () => {
       const [versionFile = ''] = find('postgres/PG_VERSION');
       const version = readFileSync(versionFile);

@@ -17,7 +17,7 @@ const FEATURES: Readonly<Record<string, readonly string[]>> = {
   autoscaling: ['tests/integration/autoscale.itest.ts'],
   'Git sync, builds, domains, certificates and failover': ['tests/integration/push-to-https.itest.ts'],
   'volume moves, backups and restores': ['tests/integration/database.itest.ts'],
-  'the data and history of each release': ['tests/compatibility/stored-data.itest.ts'],
+  'the data and history of the first and the previous release': ['tests/compatibility/stored-data.itest.ts'],
   'the manual and the REST API of the previous release': [
     'tests/compatibility/manual-syntax.itest.ts',
     'tests/compatibility/schemas.itest.ts',
