@@ -380,6 +380,7 @@ export const en = {
     'node.upgraded': 'Node {name} is now running version {version}.',
     'upgrade.paused': 'Upgrade paused at node {name}: {why}',
     'upgrade.done': 'Upgrade completed.',
+    'cluster.default_applied': 'The upgrade changed {setting}: {effect}.',
     'cluster.migrated': 'The cluster state was migrated. The previous state is in {path} on {node}.',
     'manager.kept': '{name} remains a manager because it is the last one.',
     'manager.reachable': 'Manager {name} is reachable again.',

@@ -52,6 +52,13 @@ test.each(['backup.incomplete', 'backup.damaged', 'backup.failed'])('includes th
   expect(textOf({ action })).toBeUndefined();
 });
 
+test('names the setting that an upgrade changed, and the effect', () => {
+  const attributes = { setting: 'pinDigests', effect: 'all tasks run the same image' };
+  expect(textOf({ action: 'cluster.default_applied', attributes })).toBe(
+    'The upgrade changed pinDigests: all tasks run the same image.',
+  );
+});
+
 test('names the slot of a task that ran out of memory', () => {
   const attributes = { service: 'web', slot: '2' };
   expect(textOf({ action: 'task.oom', attributes }, 'fr')).toBe('web.2 a manqué de mémoire (OOM).');

@@ -392,6 +392,7 @@ export const fr: Texts = {
     'node.upgraded': 'Le nœud {name} exécute maintenant la version {version}.',
     'upgrade.paused': 'Mise à niveau interrompue au nœud {name} : {why}',
     'upgrade.done': 'Mise à niveau terminée.',
+    'cluster.default_applied': 'La mise à niveau a modifié {setting} : {effect}.',
     'cluster.migrated': 'L’état du cluster a été migré. L’état précédent est dans {path} sur {node}.',
     'manager.kept': '{name} reste manager, car c’est le dernier.',
     'manager.reachable': 'Le manager {name} est de nouveau joignable.',

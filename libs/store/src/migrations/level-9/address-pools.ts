@@ -1,5 +1,6 @@
 import { isDeepEqual } from '@skep/kernel';
 
+import { defaultApplied } from '../default-applied.ts';
 import type { MigrationStep } from '../migration.ts';
 
 const OLD_POOL = '10.0.0.0/8';
@@ -28,12 +29,8 @@ export const addressPools: MigrationStep = {
       const fits = cluster.subnetPrefixLength >= NEW_POOL_PREFIX_LENGTH;
       if (!isChosen && fits && isDeepEqual(cluster.addressPools, [OLD_POOL])) {
         draft.put('cluster', { ...cluster, addressPools: [...NEW_POOLS, OLD_POOL] });
-        draft.record({
-          action: 'cluster.default_applied',
-          target: { kind: 'cluster', id: cluster.id },
-          message: `the upgrade applied a safe default: new networks get subnets from ${NEW_POOLS.join(', ')} first`,
-          attributes: { setting: 'addressPools' },
-        });
+        const effect = `new networks get subnets from ${NEW_POOLS.join(', ')} first`;
+        draft.record(defaultApplied({ kind: 'cluster', id: cluster.id }, 'addressPools', effect));
       }
     }
   },

@@ -1,5 +1,6 @@
 import type { Cluster } from '@skep/model';
 
+import { defaultApplied } from '../default-applied.ts';
 import type { MigrationStep } from '../migration.ts';
 
 /** The settings that a cluster lacks if it is older than they are, each with its new value and the effect of that. */
@@ -38,12 +39,7 @@ export const clusterSettings: MigrationStep = {
   run(draft) {
     for (const cluster of draft.list('cluster')) {
       const announce = (setting: string, effect: string): void =>
-        draft.record({
-          action: 'cluster.default_applied',
-          target: { kind: 'cluster', id: cluster.id },
-          message: `the upgrade applied a safe default: ${effect}`,
-          attributes: { setting },
-        });
+        draft.record(defaultApplied({ kind: 'cluster', id: cluster.id }, setting, effect));
       for (const [name, [, effect]] of Object.entries(SAFE_SETTINGS)) {
         if (!(name in cluster)) {
           announce(name === 'deployerRights' ? 'deployerPermissions' : name, effect);

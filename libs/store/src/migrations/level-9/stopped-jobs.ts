@@ -1,3 +1,4 @@
+import { defaultApplied } from '../default-applied.ts';
 import type { MigrationStep } from '../migration.ts';
 
 /**
@@ -13,12 +14,8 @@ export const stoppedJobs: MigrationStep = {
         const { nextTickMs: _nextTickMs, ...schedule } = service.schedule;
         const suspended = { by: 'upgrade', sinceMs: draft.nowMs };
         draft.put('service', { ...service, schedule: { ...schedule, suspended } });
-        draft.record({
-          action: 'cluster.default_applied',
-          target: { kind: 'service', id: service.id, name },
-          message: `the upgrade suspended the schedule of ${name}, which has 0 replicas and would now run one task`,
-          attributes: { setting: 'schedule' },
-        });
+        const effect = `${name} is suspended, because it has 0 replicas and would now run one task`;
+        draft.record(defaultApplied({ kind: 'service', id: service.id, name }, 'schedule', effect));
       }
     }
   },

@@ -1,0 +1,13 @@
+import type { Draft } from './migration.ts';
+
+type DraftEvent = Parameters<Draft['record']>[0];
+
+/** Returns the event that tells the operator what a changed default does. */
+export function defaultApplied(target: DraftEvent['target'], setting: string, effect: string): DraftEvent {
+  return {
+    action: 'cluster.default_applied',
+    target,
+    message: `The upgrade changed ${setting}: ${effect}`,
+    attributes: { setting, effect },
+  };
+}
