@@ -2,7 +2,7 @@ import type { Draft } from './migration.ts';
 
 type DraftEvent = Parameters<Draft['record']>[0];
 
-/** Returns the event that tells the operator what a changed default does. */
+/** Returns the event that describes the effect of a changed default. */
 export function defaultApplied(target: DraftEvent['target'], setting: string, effect: string): DraftEvent {
   return {
     action: 'cluster.default_applied',
