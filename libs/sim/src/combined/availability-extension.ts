@@ -127,11 +127,8 @@ export class AvailabilityExtension implements WorldExtension {
     }
   }
 
-  /** The upgrade extension runs the same duty. */
   duties(manager: ManagerParts): Duties {
-    return this.#scenario.features.includes('upgrade')
-      ? {}
-      : { follower: [takeoverDuty(this.#context, manager, () => (this.#figures.handovers += 1))] };
+    return { follower: [takeoverDuty(this.#context, manager, () => (this.#figures.handovers += 1))] };
   }
 
   loopTx(tx: WriteTx): WriteTx {
