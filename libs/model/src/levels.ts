@@ -11,7 +11,7 @@ export const SESSION_LEVEL_MIN = 10;
  * The level of the replicated state that this manager reads and writes. It runs in one cluster with managers of the previous release
  * until the last of them is upgraded.
  */
-export const MANAGER_LEVEL = 9;
+export const MANAGER_LEVEL = 10;
 export const MANAGER_LEVEL_MIN = 8;
 
 /** The release that has the minimum levels, for messages. */

@@ -1,0 +1,7 @@
+import type { Migration } from '../migration.ts';
+
+/** Records the state of releases, which earlier levels left to be inferred. */
+export const LEVEL_10: Migration = {
+  level: 10,
+  steps: [],
+};
