@@ -76,7 +76,9 @@ export function describeDeployOutcomes(
       await swarmOk('stack', 'rollback', stack);
       const reverted = await version('v4', 1, { 'x-skep': { failure_action: 'rollback' } });
       expect(reverted, reverted.stderr).toMatchObject({ exitCode: 6 });
-      await until('the stack has rolled back', async () =>
+      expect(reverted.stderr).toContain(`stack ${stack} was rolled back to revision`);
+      expect(reverted.stderr).not.toContain('swarm stack rollback');
+      await until('the history has the rollback', async () =>
         /^6 (?=.*live)(?=.*system)/m.test(await swarmOk('stack', 'history', stack)),
       );
       expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +2/2 `, 'm'));

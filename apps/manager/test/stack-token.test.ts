@@ -54,7 +54,8 @@ test('is denied every endpoint that does not build, deploy or watch', async () =
   const expected = `buildImage uploadImage listBuilds readBuildLog cancelBuild
     createPlan planStack deployStack planStackGit deployStackGit syncStackGit lookAtStackGit getStackSource exportStack
     listTemplateRepositories listStacks getStack listStackRevisions getStackGit getStackGitSync listDeployments
-    getDeployment listServices getService exportService listServiceRevisions getRollout getSchedule listTasks getTask
+    getDeployment getServiceResult
+    listServices getService exportService listServiceRevisions getRollout getSchedule listTasks getTask
     getTaskProbes listEndedTasks getLogs listEvents listDomains listNetworks getNetwork listSecrets getSecret listConfigs
     getConfig getMe listProjects listTokens removeToken listDockerCertificates createDockerCertificate
     removeDockerCertificate`;

@@ -187,7 +187,7 @@ export {
   DockerServerSettings,
 } from './docker-gate.ts';
 export { type DockerCertificateView, type DockerListenerView } from './endpoints/docker-listener.ts';
-export type { DeploymentSummary, DeploymentView } from './schemas/deployment-view.ts';
+export type { DeploymentSummary, DeploymentView, ServiceResult } from './schemas/deployment-view.ts';
 export { CheckView, FindingView } from './schemas/finding-view.ts';
 export type { QuotaView } from './endpoints/quotas.ts';
 export { ProjectRoleView, ProjectView, RoleBindingView } from './endpoints/projects.ts';

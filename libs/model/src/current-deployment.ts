@@ -14,6 +14,16 @@ export function isRelevantDeployment({ revision, state }: Outcome, hasGitError: 
   return revision !== undefined || state === 'inProgress' || (state === 'failed' && hasGitError);
 }
 
+/** Whether a deployment has its result, and its automatic rollback has settled. */
+export function hasDeploymentEnded({ state, rollback }: Pick<Deployment, 'state' | 'rollback'>): boolean {
+  return state !== 'inProgress' && rollback?.state !== 'running';
+}
+
+/** Whether the managers started a deployment to roll back a stack whose previous one had failed. */
+export function isAutomaticStackRollback({ trigger, by }: Pick<Deployment, 'trigger' | 'by'>): boolean {
+  return trigger === 'rollback' && by === 'system';
+}
+
 interface StackDeployments<T> {
   /** The deployments of the stack, newest first. */
   readonly ofStack: readonly T[];
@@ -31,7 +41,7 @@ interface StackDeployments<T> {
 export function selectCurrentDeployment<T extends Outcome>(stack: StackDeployments<T>): T | undefined {
   const [latest, previous] = stack.ofStack.filter((each) => isRelevantDeployment(each, stack.hasGitError));
   // The success of an automatic rollback must not hide the failure that caused it.
-  const isUndo = latest?.trigger === 'rollback' && latest.by === 'system' && latest.state !== 'failed';
+  const isUndo = latest !== undefined && isAutomaticStackRollback(latest) && latest.state !== 'failed';
   const own = isUndo ? (previous ?? latest) : latest;
   const later = stack.ofServices
     .filter(({ sequence }) => sequence > (own?.sequence ?? 0))

@@ -34,6 +34,8 @@ export const DeploymentFailure = z.strictObject({
   taskId: z.string().optional(),
   /** The image that a node could not pull. Git sync deploys the commit again when it exists. */
   image: z.string().optional(),
+  /** The service has made no progress until its deadline. A rolling update has that in its own status. */
+  isOverdue: z.literal(true).optional(),
   /** Present while the cause is retried. */
   retryUntilMs: z.int().optional(),
 });
@@ -57,6 +59,36 @@ export const DeploymentChange = z.strictObject({
 });
 export type DeploymentChange = z.infer<typeof DeploymentChange>;
 
+/** What only a user can provide. `repair` is the fix of a problem, and `traffic` the requests that a canary lacks. */
+export const UserAction = z.enum(['promotion', 'resume', 'start', 'repair', 'traffic']);
+export type UserAction = z.infer<typeof UserAction>;
+
+/** How far one service is from its result. */
+export const ServiceProgress = z.strictObject({
+  id: z.string(),
+  state: DeploymentState,
+  waitsFor: z
+    .enum(['tasks', 'preStart', 'dependency', 'transfer', 'oldTasks', 'rollback', ...UserAction.options])
+    .optional(),
+  /** When it fails unless it makes progress. Absent without a limit, and in a rolling update, which has one per task. */
+  deadlineAtMs: z.int().optional(),
+});
+export type ServiceProgress = z.infer<typeof ServiceProgress>;
+
+/** The automatic rollback that follows a failure. */
+export const DeploymentRollback = z.strictObject({
+  /** The entire stack, or only the services that failed. */
+  scope: z.enum(['stack', 'services']),
+  state: DeploymentPhase.shape.state,
+  /** The last live revision of the stack, if it has one. */
+  toRevision: z.int().optional(),
+  /** The deployment that rolls the stack back, once it has started. */
+  deploymentId: z.string().optional(),
+  /** Why it failed. */
+  message: z.string().optional(),
+});
+export type DeploymentRollback = z.infer<typeof DeploymentRollback>;
+
 /** A service whose result is not final. */
 const PendingService = z.strictObject({
   id: z.string(),
@@ -67,7 +99,11 @@ const PendingService = z.strictObject({
   isMigration: z.literal(true).optional(),
   /** Its `pre_start` run belongs to an earlier deployment. */
   hasMigrated: z.literal(true).optional(),
+  /** The deployment has a rolling update of it, whose status decides the result. */
+  hasRollout: z.literal(true).optional(),
   hasFailed: z.literal(true).optional(),
+  waitsFor: ServiceProgress.shape.waitsFor,
+  deadlineAtMs: ServiceProgress.shape.deadlineAtMs,
   /** The step of a staged update that was logged last. */
   step: z.string().optional(),
 });
@@ -99,6 +135,10 @@ export const Deployment = z.strictObject({
   /** When it got its result. Absent while it is in progress. */
   endedAtMs: z.int().optional(),
   failure: DeploymentFailure.optional(),
+  /** A deployment that has failed has not ended while this is `running`. */
+  rollback: DeploymentRollback.optional(),
+  /** Present while it, or its rollback, cannot continue without a user. */
+  waitsFor: UserAction.optional(),
   /** The number of its services with each result. */
   counts: z.partialRecord(DeploymentState, z.int()),
   /** The phases that have started. In a stack, they can overlap. */
@@ -107,7 +147,7 @@ export const Deployment = z.strictObject({
   omittedChanges: z.int().positive().optional(),
   /** The latest results of its services, oldest first. */
   log: z.array(z.strictObject({ atMs: z.int(), phase: PhaseName, message: z.string() })),
-  /** Present from the stored change until the result is final. No API returns it. */
+  /** Present from the stored change until the result is final. The API returns it as `progress`. */
   pending: z.array(PendingService).optional(),
 });
 export type Deployment = z.infer<typeof Deployment>;

@@ -149,7 +149,10 @@ export {
   DeploymentChange,
   DeploymentFailure,
   DeploymentPhase,
+  DeploymentRollback,
   DeploymentState,
+  ServiceProgress,
+  UserAction,
   type PendingService,
 } from './deployment.ts';
 export {

@@ -16,6 +16,37 @@ export function formatResult({ state, failure }: Pick<DeploymentView, 'state' | 
   return `${formatTerm(state)}${retry}${failure === undefined ? '' : `: ${failure.message}`}`;
 }
 
+/** Describes the automatic rollback of a stack's deployment, and what is left for a user to do. */
+export function formatRollback({ kind, name, rollback, changes }: DeploymentView): string | undefined {
+  if (kind !== 'stack' || rollback === undefined) {
+    return undefined;
+  }
+  const { scope, state, toRevision, deploymentId, message } = rollback;
+  if (scope === 'services') {
+    const changed = changes.filter((each) => each.serviceId !== undefined && each.op !== 'keep');
+    const namesOf = (isRolledBack: boolean): string =>
+      changed
+        .flatMap((each) => ((each.state === 'rolledBack') === isRolledBack ? each.name : []))
+        .sort()
+        .join(', ');
+    const advice =
+      toRevision === undefined
+        ? ''
+        : ` ("swarm stack rollback --revision ${String(toRevision)} ${name}" reverts the whole stack)`;
+    return namesOf(true) === '' || namesOf(false) === ''
+      ? undefined
+      : `rolled back: ${namesOf(true)}; not rolled back: ${namesOf(false)}${advice}`;
+  }
+  const target = toRevision === undefined ? '' : ` to revision ${String(toRevision)}`;
+  const logs = deploymentId === undefined ? '' : ` (see "swarm deployment logs ${shortId(deploymentId)}")`;
+  return {
+    running: `stack ${name} is rolling back${target}`,
+    complete: `stack ${name} was rolled back${target}`,
+    failed: `the rollback of stack ${name}${target} failed: ${message ?? 'unknown error'}${logs}`,
+    cancelled: `a later deployment has superseded the rollback of stack ${name}`,
+  }[state];
+}
+
 export function formatMessage({ commit, message = '' }: Pick<DeploymentView, 'commit' | 'message'>): string {
   return commit === undefined ? message : `${commit.id.slice(0, 7)} ${commit.subject}`;
 }
@@ -33,6 +64,8 @@ export function describeDeployment(deployment: DeploymentView, nowMs: number): s
   const fields = [
     [`${kind}:`, revision === undefined ? name : `${name}, revision ${String(revision)}`],
     ['result:', formatResult(deployment)],
+    ['rollback:', formatRollback(deployment) ?? ''],
+    ['waits for:', deployment.waitsFor ?? ''],
     ['trigger:', `${formatTerm(trigger)}, by ${principalName(by)} via ${via}`],
     [commit === undefined ? 'message:' : 'commit:', formatMessage(deployment)],
     ['started:', ago(deployment.createdAtMs, nowMs)],

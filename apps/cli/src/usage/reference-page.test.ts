@@ -79,11 +79,11 @@ swarm service ls --format 'table {{.Name}}\\t{{.Image}}'    # table with selecte
 In a template for a list, each column is a field: \`DESIRED STATE\` is \`.DesiredState\`. The fields of the JSON output are also available.
 Field names are case-insensitive. Results go to stdout; progress and errors go to stderr.`;
 
-const WAITING = `Commands that change services wait until the services converge. If a service fails, the command prints the reason and the remedy, and exits with a
-non-zero code. \`--detach\` returns as soon as the managers accept the change.
+const WAITING = `Commands that change services wait for the result of their [deployment](../deployments.md#waiting), or until the services have their replicas. If a service fails,
+the command prints the reason and the remedy, and exits with a non-zero code. \`--detach\` returns as soon as the managers accept the change.
 
-Without \`--timeout\`, the wait fails after 1 minute without progress if the cause is known, such as a task that no node can run, and after
-10 minutes otherwise. Running jobs and volume transfers have no default limit. A timeout or Ctrl+C ends only the wait: the change continues.`;
+Without \`--timeout\`, the managers end the wait at the deadline of the service: by default, after 10 minutes without progress. Running jobs and volume
+transfers have no deadline. A timeout or Ctrl+C ends only the wait: the change continues.`;
 
 const EXIT_CODE_NOTES = `- \`swarm exec\` and \`swarm machine ssh\` exit with the code of the command that they run.
 - \`swarm doctor\` exits with 1 if a check fails, \`swarm secret compare\` if the values differ, and \`swarm image push\` if a node fails.

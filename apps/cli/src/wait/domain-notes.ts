@@ -3,7 +3,7 @@ import { routesOf } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { note, noteWarnings } from '../terminal/output.ts';
-import type { ServiceTarget } from './convergence.ts';
+import type { ServiceTarget } from './verdict.ts';
 
 const LINES_MAX = 10;
 

@@ -1,14 +1,12 @@
 import { isSwarmError } from '@skep/kernel';
-import { pausedBy } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { readFindings } from '../connection/findings.ts';
 import { parseMilliseconds } from '../flags/parse.ts';
 import { noteWarnings } from '../terminal/output.ts';
-import { converge } from './converge.ts';
-import type { ServiceTarget } from './convergence.ts';
-import { waitForDeployments, watchFailure } from './deployment.ts';
 import { noteDomains } from './domain-notes.ts';
+import { followChanges } from './follow.ts';
+import type { ServiceTarget } from './verdict.ts';
 
 /** The flags of every command that waits for its result. */
 export interface WaitFlags {
@@ -22,26 +20,14 @@ export function timeoutMs({ timeout }: WaitFlags): number | undefined {
   return parseMilliseconds('--timeout', timeout);
 }
 
-/** Waits for the changed services to converge and for the results of their deployments, unless `--detach` is set. */
+/** Waits for the results of the changes to these services, unless `--detach` is set. */
 export async function waitForConvergence(
   connection: Connection,
   services: readonly ServiceTarget[],
   flags: WaitFlags,
 ): Promise<void> {
   if (flags.detach !== true) {
-    const options = { isQuiet: flags.quiet === true, limitMs: timeoutMs(flags) };
-    // A deployment gets no result while a user holds one of its services.
-    const isHeld = services.some((service) => (service.stopped ?? pausedBy(service)) !== undefined);
-    const ids = [...new Set(services.flatMap(({ deploymentId }) => deploymentId ?? []))];
-    if (isHeld || ids.length === 0) {
-      await converge(connection, services, options);
-    } else {
-      const progress = converge(connection, services, {
-        ...options,
-        hasFailed: watchFailure(connection, ids),
-      });
-      await waitForDeployments(connection, ids, progress, options);
-    }
+    await followChanges(connection, services, { isQuiet: flags.quiet === true, limitMs: timeoutMs(flags) });
     await warnOnPortConflicts(connection, services);
     await noteDomains(connection, services, flags.quiet === true);
   }

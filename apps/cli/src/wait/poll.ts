@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { ERROR_MAPPINGS, SwarmError, formatDurationMs, isSwarmError } from '@skep/kernel';
 
-const POLL_MS = 250;
+export const POLL_MS = 250;
 /** The operation continues without its client, so the wait outlasts a restart of the managers. */
 const OUTAGE_MS = 300_000;
 

@@ -14,7 +14,7 @@ export function describeTask(task: TaskView): string {
 }
 
 /** Groups tasks by slot, newest first. */
-export function groupBySlot(tasks: readonly Task[]): Task[][] {
+function groupBySlot(tasks: readonly Task[]): Task[][] {
   const newestFirst = tasks.toSorted((a, b) => b.createdAtMs - a.createdAtMs);
   const slots = Map.groupBy(newestFirst, (task) => `${task.serviceId}/${slotOrNodeOf(task)}`);
   return [...slots.values()];
@@ -47,12 +47,6 @@ export function findExhaustedSlots(tasks: readonly Task[]): Task[] {
       slotTasks.every((task) => isTerminalState(task.status.state));
     return isExhausted ? newest : [];
   });
-}
-
-/** Returns the exited task of a spec version that made its update fail. */
-export function findUpdateFailure(tasks: readonly Task[], specVersion: number): Task | undefined {
-  const ended = tasks.filter((task) => task.specVersion === specVersion && hasExited(task));
-  return ended.find(({ status }) => status.state !== 'complete') ?? ended[0];
 }
 
 /** Returns the first waiting or failed task that has a reason. */

@@ -1,15 +1,14 @@
 import { LINEARIZABLE, type ServiceView, type StackDeployed, type StackGitDeployed } from '@skep/contract';
+import { SwarmError } from '@skep/kernel';
+import { hasDeploymentEnded } from '@skep/model/current-deployment';
 
 import type { Connection } from '../connection/connection.ts';
 import { retryWhileNoLeader } from '../connection/retry.ts';
-import type { ServiceTarget } from './convergence.ts';
-import { deploymentError } from './deployment.ts';
 import { waitForConvergence, type WaitFlags } from './flags.ts';
+import { resultLine } from './follow.ts';
 
 /** The response to a deploy from a file or from Git. */
-export interface DeployResponse extends Pick<StackDeployed, 'services' | 'deploymentId'> {
-  readonly item: { readonly deployedAtMs: number } | { readonly updatedAtMs: number };
-}
+type DeployResponse = Pick<StackDeployed, 'services' | 'deploymentId'>;
 
 export async function servicesOf({ client }: Connection, stack: string): Promise<readonly ServiceView[]> {
   return (await client.call('listServices', { query: { stack }, headers: LINEARIZABLE })).items;
@@ -22,14 +21,15 @@ export async function waitForDeploy(
   response: DeployResponse,
 ): Promise<void> {
   const services = flags.detach === true ? [] : await retryWhileNoLeader(() => servicesOf(connection, stack));
+  const versions = new Map(response.services?.map(({ id, specVersion }) => [id, specVersion]));
   // A service that the deploy removes is listed until the release is live.
-  const deployed = services.filter(
-    (service) => response.services?.some(({ id }) => id === service.id) ?? true,
-  );
-  const targets = deployed.map((service) => ({
-    ...asDeployed(service, response),
-    deploymentId: response.deploymentId,
-  }));
+  const targets = services
+    .filter(({ id }) => response.services === undefined || versions.has(id))
+    .map((service) => ({
+      ...service,
+      specVersion: versions.get(service.id) ?? service.specVersion,
+      deploymentId: response.deploymentId,
+    }));
   await waitForConvergence(connection, targets, flags);
 }
 
@@ -42,30 +42,9 @@ export async function waitForSync(
   const { deployment } = response.item;
   if (response.plan !== undefined) {
     await waitForDeploy(connection, wait, response);
-  } else if (deployment?.state === 'inProgress') {
+  } else if (deployment !== undefined && !hasDeploymentEnded(deployment)) {
     await waitForDeploy(connection, wait, { ...response, deploymentId: deployment.id });
   } else if (deployment?.failure !== undefined && wait.flags.detach !== true) {
-    const error = deploymentError(deployment);
-    if (error !== undefined) {
-      throw error;
-    }
+    throw new SwarmError('failed_precondition', resultLine(deployment));
   }
-}
-
-/** Returns a service as the deploy stored it. Its update can pause or roll back before the services are listed. */
-export function asDeployed(service: ServiceView, { services, item }: DeployResponse): ServiceTarget {
-  const { updateStatus, ...rest } = service;
-  const deployed = services?.find(({ id }) => id === service.id);
-  if (deployed !== undefined) {
-    const { specVersion, updateState } = deployed;
-    return { ...(updateState === updateStatus?.state ? service : rest), specVersion };
-  }
-  // A sync without a new commit returns no services. Both times are from the leader's clock.
-  const deployedAtMs = 'deployedAtMs' in item ? item.deployedAtMs : item.updatedAtMs;
-  if (updateStatus === undefined || updateStatus.startedAtMs < deployedAtMs) {
-    return service;
-  }
-  return updateStatus.state.startsWith('rollback')
-    ? { ...rest, specVersion: service.previousSpecVersion ?? service.specVersion - 1 }
-    : rest;
 }

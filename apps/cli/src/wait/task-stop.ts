@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { LINEARIZABLE } from '@skep/contract';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, formatDurationMs } from '@skep/kernel';
 import { isTerminalState, originServiceIdOf, type Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
@@ -9,11 +9,11 @@ import { ignoreDenied } from '../connection/errors.ts';
 import { retryWhileNoLeader } from '../connection/retry.ts';
 import { note } from '../terminal/output.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
-import { WaitDeadline } from './deadline.ts';
 import { timeoutMs, type WaitFlags } from './flags.ts';
-import { isWaitingForVolume } from './volume-wait.ts';
+import { POLL_MS } from './poll.ts';
 
-const POLL_MS = 250;
+/** Without `--timeout`, the wait ends after this time in which no task has stopped. */
+const STALL_MS = 600_000;
 
 interface StopRequest {
   /** The subject of progress messages, such as `web` or `worker-2`. */
@@ -38,9 +38,11 @@ export async function waitForTasksToStop(
     return;
   }
   const line = new ProgressLine(flags.quiet !== true);
-  const deadline = new WaitDeadline(timeoutMs(flags), performance.now());
+  const limitMs = timeoutMs(flags);
+  let endMs = performance.now() + (limitMs ?? STALL_MS);
+  let lastCount = Infinity;
   const retry = <T>(work: () => Promise<T>): Promise<T> =>
-    retryWhileNoLeader(work, deadline.remainingMs(performance.now()));
+    retryWhileNoLeader(work, limitMs === undefined ? undefined : Math.max(0, endMs - performance.now()));
   for (;;) {
     const remaining = (await retry(tasks)).filter(
       (task) => !isTerminalState(task.status.state) && !isWaitingForVolume(task),
@@ -53,8 +55,11 @@ export async function waitForTasksToStop(
     line.show(`${subject}: ${text}`);
     const down = await retry(() => downNodeNames(connection, remaining));
     const areAllDown = remaining.every(({ nodeId }) => nodeId !== undefined && down.has(nodeId));
-    const expiry = deadline.check(text, { hasReason: false }, performance.now());
-    if (areAllDown || expiry !== undefined) {
+    if (limitMs === undefined && remaining.length !== lastCount) {
+      lastCount = remaining.length;
+      endMs = performance.now() + STALL_MS;
+    }
+    if (areAllDown || performance.now() >= endMs) {
       line.clear();
       const hosts = [...new Set(remaining.map(({ nodeId }) => down.get(nodeId ?? '') ?? nodeId ?? ''))].join(
         ', ',
@@ -64,9 +69,10 @@ export async function waitForTasksToStop(
         note(reason);
         return;
       }
+      const expiry = `${limitMs === undefined ? 'no progress for' : 'timed out after'} ${formatDurationMs(limitMs ?? STALL_MS)}`;
       throw areAllDown
         ? new SwarmError('unavailable', reason)
-        : new SwarmError('deadline_exceeded', `${subject}: ${expiry ?? ''}: ${text}`);
+        : new SwarmError('deadline_exceeded', `${subject}: ${expiry}: ${text}`);
     }
     await delay(POLL_MS);
   }
@@ -119,4 +125,9 @@ export async function listWithOneOffTasks(
     client.call('listTasks', { query: { ...query, oneOff: true }, headers }),
   ]);
   return pages.flatMap(({ items }) => items);
+}
+
+/** Whether the scheduler holds a task back because of a volume. */
+function isWaitingForVolume({ status }: Task): boolean {
+  return status.state === 'pending' && status.reason?.code.startsWith('sched.volume') === true;
 }

@@ -35,6 +35,7 @@ const ALLOWED: ReadonlySet<string> = new Set([
     'getStackGitSync',
     'listDeployments',
     'getDeployment',
+    'getServiceResult',
     'listServices',
     'getService',
     'exportService',

@@ -1,15 +1,24 @@
 import type { DeploymentSummary, DeploymentView } from '@skep/contract';
-import type { Deployment } from '@skep/model';
+import { defined } from '@skep/kernel';
+import type { Deployment, ServiceProgress } from '@skep/model';
 
-export function toDeploymentView({ pending: _pending, ...view }: Deployment): DeploymentView {
-  return view;
+export function toDeploymentView({ pending, ...view }: Deployment): DeploymentView {
+  const progress = pending?.map(({ id, hasFailed, waitsFor, deadlineAtMs }) =>
+    defined<ServiceProgress>({
+      id,
+      state: hasFailed === true ? 'failed' : 'inProgress',
+      waitsFor,
+      deadlineAtMs,
+    }),
+  );
+  return progress === undefined ? view : { ...view, progress };
 }
 
 export function toDeploymentSummary(deployment: Deployment): DeploymentSummary {
-  const { changes, omittedChanges: _omitted, log: _log, ...summary } = toDeploymentView(deployment);
+  const { changes, omittedChanges: _omitted, log: _log, pending, ...summary } = deployment;
   return {
     ...summary,
     serviceIds: changes.flatMap(({ serviceId }) => serviceId ?? []),
-    isTracked: deployment.pending !== undefined,
+    isTracked: pending !== undefined,
   };
 }

@@ -2,9 +2,9 @@ import { z } from 'zod';
 
 import { DeploymentState, ObjectName } from '@skep/model';
 
-import { DeploymentView } from '../schemas/deployment-view.ts';
+import { DeploymentView, ServiceResult } from '../schemas/deployment-view.ts';
 import { endpoint } from '../schemas/endpoint.ts';
-import { Ref, listShape, page } from '../schemas/query.ts';
+import { QueryFlag, Ref, listShape, page, queryInt } from '../schemas/query.ts';
 
 export const deploymentEndpoints = {
   listDeployments: endpoint({
@@ -35,5 +35,23 @@ export const deploymentEndpoints = {
     scope: 'project',
     params: z.strictObject({ deployment: Ref }),
     response: DeploymentView,
+  }),
+  getServiceResult: endpoint({
+    method: 'GET',
+    path: '/services/:service/result',
+    tag: 'deployments',
+    summary: 'Get the result of a change that starts no deployment, such as scaling or resuming an update',
+    access: 'service.read',
+    scope: 'project',
+    params: z.strictObject({ service: Ref }),
+    query: z.strictObject({
+      /** The version after the change. Another one supersedes the change. */
+      specVersion: queryInt(0, Number.MAX_SAFE_INTEGER).optional(),
+      /** The replica count after the change. Another one supersedes the change. */
+      replicas: queryInt(0, Number.MAX_SAFE_INTEGER).optional(),
+      /** An update was running after the change, so its result counts. */
+      isUpdating: QueryFlag.optional(),
+    }),
+    response: ServiceResult,
   }),
 };

@@ -6,8 +6,11 @@ import type { JobRun } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
-import { OUTAGE_MS, POLL_MS } from '../../wait/converge.ts';
 import { timeoutMs, type WaitFlags } from '../../wait/flags.ts';
+import { POLL_MS } from '../../wait/poll.ts';
+
+/** Long enough for a leader election. */
+const OUTAGE_MS = 30_000;
 
 interface RunTarget {
   readonly name: string;

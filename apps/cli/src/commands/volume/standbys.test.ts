@@ -76,6 +76,7 @@ describe('volume promote', () => {
     }),
     'GET /services/db': service(1),
     'GET /services/s1': service(1),
+    'GET /services/s1/result': { id: 's1', state: 'live' },
     'GET /tasks': tasks({ state: 'running', atMs: 4000 }),
   });
   const lostPrimary = (): Routes => ({

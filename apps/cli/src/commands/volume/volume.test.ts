@@ -163,6 +163,7 @@ describe('transfers', () => {
       ),
       'GET /services/db': service(0),
       'GET /services/s1': service(1),
+      'GET /services/s1/result': { id: 's1', state: 'live' },
       'GET /tasks': tasks({ state: 'running', atMs: 4000 }),
     });
     const { exitCode, stdout, stderr } = await swarm('volume move data --to h2');
@@ -234,6 +235,13 @@ test('a waiting command continues during a move, and fails when the task is bloc
     ...cluster([]),
     'POST /services/db/scale': { rev: 1, item: service(0), warnings: ['each replica has its own copy'] },
     'GET /services/s1': service(0),
+    'GET /services/s1/result': inSequence(
+      ...['transfer', 'transfer', 'transfer', 'repair'].map((waitsFor) => ({
+        id: 's1',
+        state: 'inProgress',
+        waitsFor,
+      })),
+    ),
     'GET /tasks': () => {
       nowMs += 61_000;
       return next();

@@ -6,7 +6,7 @@ import { writeFileAtomically } from '@skep/io/fs';
 import { SwarmError, defined } from '@skep/kernel';
 import type { ServiceSpec, Task } from '@skep/model';
 
-import { converge } from '../../wait/converge.ts';
+import { followChanges } from '../../wait/follow.ts';
 import { listWithOneOffTasks, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { PREVIEW_STACK, checkDemands, previewSpecs } from '../plan/capacity.ts';
 import { composeFileOf } from '../plan/compose-file.ts';
@@ -124,7 +124,7 @@ export async function waitInSkep(
   const ids = new Set(
     workloads.flatMap((workload) => servicesInSkep(workload, { services })).map(({ id }) => id),
   );
-  await converge(
+  await followChanges(
     connection,
     services.filter(({ id }) => ids.has(id)),
     { isQuiet: options.isQuiet, limitMs: options.timeoutMs },

@@ -2,11 +2,13 @@ import { Controller, Inject, type StreamableFile } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import { serviceResult } from '@skep/controlplane/deployments';
+import type { Clock } from '@skep/kernel';
 import type { Deployment } from '@skep/model';
 import { deploymentsOfService, resolveDeployment } from '@skep/orchestrator/control/deployments/find';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 
-import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { Handles, Input } from '../../request/endpoint.decorator.ts';
 import { listResponse } from '../../request/list-response.ts';
 import { toPage, type ListFacts } from '../../request/list.ts';
@@ -14,7 +16,10 @@ import { toDeploymentView } from '../../views/deployment-view.ts';
 
 @Controller()
 export class DeploymentsController {
-  constructor(@Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane) {}
+  constructor(
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(CLOCK) private readonly clock: Clock,
+  ) {}
 
   @Handles('listDeployments')
   list(@Input() { query }: RequestOf<'listDeployments'>): Promise<StreamableFile> {
@@ -36,6 +41,14 @@ export class DeploymentsController {
   @Handles('getDeployment')
   get(@Input() { params }: RequestOf<'getDeployment'>): ResponseOf<'getDeployment'> {
     return toDeploymentView(this.controlPlane.view((tx) => resolveDeployment(tx, params.deployment)));
+  }
+
+  @Handles('getServiceResult')
+  result(@Input() { params, query }: RequestOf<'getServiceResult'>): ResponseOf<'getServiceResult'> {
+    const nowMs = this.clock.nowMs();
+    return this.controlPlane.view((tx) =>
+      serviceResult(tx, resolveService(tx, params.service), query, nowMs),
+    );
   }
 }
 

@@ -1,20 +1,24 @@
 import { defined } from '@skep/kernel';
-import type {
-  Deployment,
-  DeploymentChange,
-  DeploymentFailure,
-  DeploymentPhase,
-  DeploymentState,
-  PendingService,
+import {
+  UserAction,
+  type Deployment,
+  type DeploymentChange,
+  type DeploymentFailure,
+  type DeploymentPhase,
+  type DeploymentState,
+  type PendingService,
 } from '@skep/model';
 
 import { CHANGES_MAX, truncate } from './changes.ts';
-import type { ServiceOutcome } from './service-outcome.ts';
+import type { ServiceOutcome } from './outcome.ts';
 
 const LOG_LINES_MAX = 50;
 const TASK_IDS_MAX = 20;
 /** How many failed services are added to a full list of changes. */
 const EXTRA_FAILURES_MAX = 20;
+
+/** Each task that makes progress moves a deadline. A smaller move than this is not worth a write. */
+const DEADLINE_PRECISION_MS = 5000;
 
 /** A deployment has the first of these states that one of its services has. */
 const PRECEDENCE = ['failed', 'rolledBack', 'inProgress', 'superseded'] as const;
@@ -44,6 +48,8 @@ export function advanceDeployment(
       defined<PendingService>({
         ...service,
         hasFailed: to === 'failed' || undefined,
+        waitsFor: to === 'failed' && outcome.waitsFor !== 'rollback' ? undefined : outcome.waitsFor,
+        deadlineAtMs: to === 'failed' ? undefined : deadlineOf(service, outcome),
         step: outcome.step ?? service.step,
       }),
     );
@@ -55,6 +61,7 @@ export function advanceDeployment(
     state,
     counts,
     failure,
+    waitsFor: state === 'inProgress' ? userActionOf(steps) : undefined,
     pending: pending.length === 0 ? undefined : pending,
     liveAtMs: state === 'live' ? nowMs : undefined,
     endedAtMs: state === 'inProgress' ? undefined : endedAtMs,
@@ -78,6 +85,25 @@ function stepOf(service: PendingService, outcome: ServiceOutcome): Step {
   const isUndecided = state === 'superseded' || (state === 'inProgress' && isRollingOut !== true);
   const to = from === 'failed' && isUndecided ? 'failed' : state;
   return { service, outcome, from, to, isFinal: state !== 'inProgress' && state !== 'failed' };
+}
+
+function deadlineOf(
+  { deadlineAtMs: stored }: PendingService,
+  { deadlineAtMs }: ServiceOutcome,
+): number | undefined {
+  const isClose = Math.abs((deadlineAtMs ?? Infinity) - (stored ?? 0)) < DEADLINE_PRECISION_MS;
+  return isClose ? stored : deadlineAtMs;
+}
+
+/** Returns what a user must do, if every unfinished service waits for a user, directly or through its dependencies. */
+function userActionOf(steps: readonly Step[]): UserAction | undefined {
+  const unfinished = steps.filter(({ isFinal }) => !isFinal).map(({ outcome }) => outcome);
+  const names = new Set(unfinished.map(({ name }) => name));
+  const own = unfinished
+    .filter(({ dependency }) => dependency === undefined || !names.has(dependency))
+    .map(({ waitsFor }) => UserAction.options.find((action) => action === waitsFor));
+  // A promotion is expected, so any other action takes precedence.
+  return own.includes(undefined) ? undefined : (own.find((action) => action !== 'promotion') ?? own[0]);
 }
 
 function countsAfter(deployment: Deployment, changed: readonly Step[]): Deployment['counts'] {

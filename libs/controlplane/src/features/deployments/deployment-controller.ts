@@ -1,13 +1,15 @@
 import { defined } from '@skep/kernel';
-import { STACK_LABEL, type Deployment, type PendingService, type Service } from '@skep/model';
+import { STACK_LABEL, type Deployment, type PendingService, type Service, type Stack } from '@skep/model';
+import { hasDeploymentEnded } from '@skep/model/current-deployment';
 import { deploymentsOf, deploymentsOfService } from '@skep/orchestrator/control/deployments/find';
-import { taskFacts, type TaskFacts } from '@skep/reasons';
+import { rollsBackOnFailure } from '@skep/orchestrator/control/stacks/stack-releases';
 import type { ReadTx, StoreEvent, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';
 import { leaderContext, type ChangesState } from '../../consensus/state/state-access.ts';
+import { observe, type ServiceOutcome } from './outcome.ts';
 import { planHistory, type HistoryPlan } from './plan-history.ts';
-import { serviceOutcome, type ServiceOutcome } from './service-outcome.ts';
+import { serviceOutcome } from './service-outcome.ts';
 
 /** The changes within this time share a pass. */
 const DEBOUNCE_MS = 100;
@@ -59,7 +61,7 @@ export class DeploymentController implements Controller {
     this.#subscription = ports.watch({ onReady: () => term.wake(DEBOUNCE_MS) });
     const all = ports.view((tx) => tx.list('deployment'));
     all.forEach((deployment) => this.#schedule(deployment));
-    this.#interrupted = new Set(all.filter(({ state }) => state === 'inProgress').map(({ id }) => id));
+    this.#interrupted = new Set(all.filter((each) => !hasDeploymentEnded(each)).map(({ id }) => id));
   }
 
   stop(): void {
@@ -125,7 +127,11 @@ export class DeploymentController implements Controller {
           this.#schedule({ kind: 'service', name });
         }
       }
-    } else if (event.kind === 'stack' && event.old !== undefined && event.new === undefined) {
+    } else if (
+      event.kind === 'stack' &&
+      event.old !== undefined &&
+      affectsDeployments(event.old, event.new)
+    ) {
       this.#schedule({ kind: 'stack', name: event.old.name });
     } else if (event.kind === 'service' && event.old !== undefined) {
       this.#invalidate(event.old);
@@ -193,6 +199,7 @@ export class DeploymentController implements Controller {
     return planHistory({
       deployments,
       targetId,
+      stack: kind === 'stack' ? tx.byName(kind, name) : undefined,
       replacedAt:
         service && deploymentsOfService(tx, service).find(({ liveAtMs }) => liveAtMs !== undefined)?.sequence,
       interrupted: this.#interrupted,
@@ -213,26 +220,32 @@ export class DeploymentController implements Controller {
   #evaluate(tx: ReadTx, deployment: Deployment, pending: PendingService): CachedOutcome {
     const [nowMs, atMs] = [this.#ports.clock.nowMs(), this.#ports.clock.monotonicMs()];
     const service = tx.get('service', pending.id);
-    let tasks: TaskFacts[] | undefined;
+    // A deployment from Git is created before its builds, and stores its change after them.
+    const changedAtMs =
+      deployment.phases.find(({ name }) => name === 'build')?.endedAtMs ?? deployment.createdAtMs;
+    const timing = { changedAtMs, leaderSinceMs: nowMs - (atMs - this.#startedMs), nowMs };
+    const observation =
+      service === undefined || service.pendingDelete === true ? undefined : observe(tx, service, timing);
     const outcome: ServiceOutcome =
-      service === undefined || service.pendingDelete === true
+      observation === undefined
         ? { state: 'superseded' }
-        : serviceOutcome(pending, {
-            service,
-            tasks: () => (tasks ??= tx.tasksByService(service.id).map(taskFacts)),
-            taskOf: (id) => tx.get('task', id),
-            nodeOf: (id) => tx.get('node', id),
-            isRollback: deployment.trigger === 'rollback',
-            leaderSinceMs: nowMs - (atMs - this.#startedMs),
-            nowMs,
-          });
+        : serviceOutcome(pending, observation, deployment.trigger === 'rollback');
     return {
       deploymentId: deployment.id,
       outcome,
-      notBeforeMs: atMs + (tasks?.length ?? 0) * PAUSE_MS_PER_TASK,
+      notBeforeMs: atMs + (observation?.taskCount() ?? 0) * PAUSE_MS_PER_TASK,
       dueAtMs: atMs + Math.min(OUTCOME_TTL_MS, (outcome.changesAtMs ?? Infinity) - nowMs),
     };
   }
+}
+
+/** Whether a stack was removed, or its automatic rollback may have a new state. */
+function affectsDeployments(before: Stack, after: Stack | undefined): boolean {
+  return (
+    after === undefined ||
+    after.releases?.rollbackError !== before.releases?.rollbackError ||
+    rollsBackOnFailure(after) !== rollsBackOnFailure(before)
+  );
 }
 
 const EVENT_TEXTS: Partial<Record<Deployment['state'], string>> = {

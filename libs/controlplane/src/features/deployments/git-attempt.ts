@@ -4,8 +4,8 @@ import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
 
 import type { ControllerPorts } from '../../consensus/leadership/controller.ts';
 import { leaderContext, type ChangesState } from '../../consensus/state/state-access.ts';
+import { failureMessage } from './outcome.ts';
 import { putDeployment } from './record.ts';
-import { failureMessage } from './service-outcome.ts';
 
 const BUILD_IDS_MAX = 100;
 

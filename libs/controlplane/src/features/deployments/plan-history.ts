@@ -1,8 +1,9 @@
 import { isDeepEqual } from '@skep/kernel';
-import type { Deployment, PendingService } from '@skep/model';
+import type { Deployment, PendingService, Stack } from '@skep/model';
 
 import { advanceDeployment } from './advance.ts';
-import type { ServiceOutcome } from './service-outcome.ts';
+import { withRollback } from './automatic-rollback.ts';
+import type { ServiceOutcome } from './outcome.ts';
 
 const RETAINED = { stack: 20, service: 10 } as const;
 /** The retention of a failed first deploy from Git, whose stack does not exist. */
@@ -13,9 +14,11 @@ export interface HistoryInput {
   readonly deployments: readonly Deployment[];
   /** The object that has the name now. */
   readonly targetId: string | undefined;
+  /** That object, if it is a stack. */
+  readonly stack: Stack | undefined;
   /** The sequence of the last live deployment of the service's stack that changed the service. */
   readonly replacedAt?: number | undefined;
-  /** The deployments whose builds ended with the term of an earlier leader. */
+  /** The deployments whose builds or rollbacks ended with the term of an earlier leader. */
   readonly interrupted: ReadonlySet<string>;
   readonly outcomeOf: (deployment: Deployment, service: PendingService) => ServiceOutcome;
   readonly nowMs: number;
@@ -28,14 +31,20 @@ export interface HistoryPlan {
 
 /** Decides the results and the retention of the deployments of one stack or service. */
 export function planHistory(input: HistoryInput): HistoryPlan {
-  const { deployments, targetId, replacedAt = 0 } = input;
+  const { deployments, targetId, stack, replacedAt = 0 } = input;
   const ofRemoved = deployments.find((each) => each.targetId !== undefined && each.targetId !== targetId);
   const update: Deployment[] = [];
   const remove: Deployment[] = [];
   let successor: Deployment | undefined;
   let hasLive = false;
   for (const [index, stored] of deployments.entries()) {
-    let next = resultOf(stored, successor, input);
+    let next = withRollback(resultOf(stored, successor, input), {
+      stack,
+      successor,
+      liveRevision:
+        stack && deployments.find((each, at) => at > index && each.liveAtMs !== undefined)?.revision,
+      isInterrupted: input.interrupted.has(stored.id),
+    });
     if (next.state === 'live' && (hasLive || next.sequence < replacedAt)) {
       next = { ...next, state: 'superseded' };
     }
@@ -67,9 +76,13 @@ function resultOf(
 ): Deployment {
   if (deployment.pending !== undefined) {
     const state = successor?.trigger === 'rollback' ? 'rolledBack' : 'superseded';
+    // A service that only waits for its old tasks to stop has proved itself.
+    const replaced = ({ waitsFor }: PendingService): ServiceOutcome => ({
+      state: waitsFor === 'oldTasks' ? 'live' : state,
+    });
     return advanceDeployment(
       deployment,
-      (service) => (successor === undefined ? outcomeOf(deployment, service) : { state }),
+      (service) => (successor === undefined ? outcomeOf(deployment, service) : replaced(service)),
       nowMs,
     );
   }

@@ -4,6 +4,7 @@ import {
   FILE_DIGEST_LABEL,
   STACK_LABEL,
   canonicalSpec,
+  isUpdateUnfinished,
   startAfterOf,
   type Actor,
   type Deployment,
@@ -17,6 +18,7 @@ import type { NewObject, WriteTx } from '@skep/store';
 import { significantChanges } from '../../cluster/audit/diff.ts';
 import { revisionOf } from '../../cluster/audit/revision.ts';
 import { storedChanges, truncate, type RawChange } from './changes.ts';
+import { hasFallback } from './revision-proof.ts';
 import { releaseDigest } from './service-outcome.ts';
 
 /** Why a deployment starts, and the ID that it gets. */
@@ -57,7 +59,8 @@ export function putDeployment(tx: WriteTx, { actor, ...origin }: Origin, content
 function pendingOf(service: Service): PendingService {
   const { id, specVersion, preStart } = service;
   const hasMigrated = preStart?.state === 'succeeded' || undefined;
-  return defined({ id, specVersion, digest: releaseDigest(service), hasMigrated });
+  const hasRollout = isUpdateUnfinished(service) || undefined;
+  return defined({ id, specVersion, digest: releaseDigest(service), hasMigrated, hasRollout });
 }
 
 /** Records the change of one service. Scaling is not a deployment, and neither is an update that changes nothing. */
@@ -117,8 +120,8 @@ export function recordStackDeployment(
   const { id: targetId, name, revision } = stack;
   const previous = deploymentsOf(tx, { kind: 'stack', name }).find((each) => each.revision === revision - 1);
   const unfinished = new Set(previous?.pending?.map(({ id }) => id));
-  const isUnproved = ({ id, lastGood }: Service): boolean =>
-    previous === undefined || isResumed === true || unfinished.has(id) || lastGood !== undefined;
+  const isUnproved = (service: Service): boolean =>
+    previous === undefined || isResumed === true || unfinished.has(service.id) || hasFallback(service);
   const objects = actions.map((action) => ({
     action,
     service:

@@ -1,74 +1,33 @@
 import { createHash } from 'node:crypto';
 
-import { mask } from '@skep/contract';
-import { defined, encodeCbor, formatDurationMs } from '@skep/kernel';
+import { defined, encodeCbor } from '@skep/kernel';
 import {
   isRollbackRollout,
-  CRASH_LOOP_COUNT_FAILED,
   blockingPreStart,
   canonicalSpec,
-  effectiveUpdateConfig,
   isUpdatePaused,
   isUpdating,
-  type DeploymentFailure,
-  type DeploymentState,
   type PendingService,
   type Service,
-  type Task,
 } from '@skep/model';
-import { DEFAULT_DEADLINE_MS, defaultDeadlineMs, ownDeadlineMs } from '@skep/orchestrator';
-import {
-  causeReason,
-  dependencyReason,
-  explainReason,
-  failedSlots,
-  hasFailed,
-  isActive,
-  isOfCurrentRun,
-  mayComplete,
-  pausedBy,
-  summarise,
-  type Reason,
-  type NodeLookup,
-  type ServiceSummary,
-  type TaskFacts,
-} from '@skep/reasons';
-
 import { activeStageOf } from '@skep/model/staged-update';
-import { readerFor } from '../../cluster/audit/utc-reader.ts';
-import { truncate } from './changes.ts';
+import { DEFAULT_DEADLINE_MS } from '@skep/orchestrator';
+import { dependencyReason, failedSlots, isOfCurrentRun, pausedBy, summarise } from '@skep/reasons';
 
-const MESSAGE_LENGTH_MAX = 1000;
-/** A global service without tasks has no eligible node, once the control loops have had this time to create them. */
-const FIRST_PASS_MS = 2000;
+import {
+  FIRST_PASS_MS,
+  describe,
+  failed,
+  phaseOf,
+  untilDeadline,
+  type Observation,
+  type ServiceOutcome,
+} from './outcome.ts';
+import { hasProvedItself } from './revision-proof.ts';
+import { afterOldTasks, taskOutcome, volumeWaitOf } from './task-outcome.ts';
 
-/** The result of a deployment for one of its services. */
-export interface ServiceOutcome {
-  readonly state: DeploymentState;
-  readonly name?: string;
-  /** Absent while the service waits for another one. */
-  readonly phase?: 'migration' | 'rollout';
-  readonly failure?: DeploymentFailure;
-  /** The rollout is running, so an earlier failure no longer applies. */
-  readonly isRollingOut?: boolean;
-  /** The step of a canary or blue-green update, for the log. */
-  readonly step?: string;
-  readonly migration?: { readonly startedAtMs: number; readonly taskIds: readonly string[] };
-  /** When the outcome changes unless something else happens. */
-  readonly changesAtMs?: number;
-}
-
-export interface Observation {
-  readonly service: Service;
-  /** Not called during a rolling update, whose status has the result. */
-  readonly tasks: () => readonly TaskFacts[];
-  readonly taskOf: (id: string) => Task | undefined;
-  readonly nodeOf: NodeLookup;
-  readonly isRollback: boolean;
-  /** The start of the leader's term. The time without a leader does not count toward a deadline. */
-  readonly leaderSinceMs: number;
-  readonly nowMs: number;
-}
+/** A canary has no deadline. After this time without enough requests, it needs the attention of a user. */
+const NO_TRAFFIC_MS = 600_000;
 
 /** Identifies a release across retries, each of which gets a new spec version. */
 export function releaseDigest({ spec }: Service): string {
@@ -78,13 +37,13 @@ export function releaseDigest({ spec }: Service): string {
     .slice(0, 8);
 }
 
-/** Every viewer and alert receiver gets the message, so it must not quote a command line. */
-export function failureMessage(message: string): string {
-  return truncate(mask({ message }).message, MESSAGE_LENGTH_MAX);
-}
-
-export function serviceOutcome(pending: PendingService, observation: Observation): ServiceOutcome {
-  const replaced = replacedOutcome(pending, observation);
+/** Decides the result of a release for one service. `isRollback` is set if the release itself is a rollback. */
+export function serviceOutcome(
+  pending: PendingService,
+  observation: Observation,
+  isRollback: boolean,
+): ServiceOutcome {
+  const replaced = replacedOutcome(pending, observation.service, isRollback);
   return defined({
     ...withMissingImage(
       replaced ?? heldOutcome(pending, observation) ?? rolloutOutcome(pending, observation),
@@ -107,27 +66,6 @@ function withMissingImage(outcome: ServiceOutcome, { taskOf }: Observation): Ser
     : { ...outcome, failure: { ...failure, image } };
 }
 
-const phaseOf = ({ isMigration }: PendingService): 'migration' | 'rollout' =>
-  isMigration === true ? 'migration' : 'rollout';
-
-const describe = (finding: Reason): string => explainReason(finding, readerFor('en')).headline;
-
-function failed(
-  { spec }: Service,
-  phase: 'migration' | 'rollout',
-  cause: { message: string; taskId?: string | undefined; retryUntilMs?: number | undefined },
-): ServiceOutcome {
-  const failure = defined<DeploymentFailure>({
-    ...cause,
-    phase,
-    service: spec.name,
-    message: failureMessage(
-      cause.message.startsWith(`${spec.name}.`) ? cause.message : `${spec.name}: ${cause.message}`,
-    ),
-  });
-  return { state: 'failed', phase, failure };
-}
-
 function failedUpdate(pending: PendingService, service: Service): ServiceOutcome {
   const { failure, message = '', retryUntilMs } = service.updateStatus ?? {};
   const phase = failure?.cause === 'preStart' ? 'migration' : phaseOf(pending);
@@ -141,7 +79,8 @@ function failedUpdate(pending: PendingService, service: Service): ServiceOutcome
 /** Returns the outcome for a service that no longer has the deployed spec. */
 function replacedOutcome(
   pending: PendingService,
-  { service, isRollback }: Observation,
+  service: Service,
+  isRollback: boolean,
 ): ServiceOutcome | undefined {
   if (service.specVersion === pending.specVersion) {
     return undefined;
@@ -157,6 +96,7 @@ function replacedOutcome(
   return {
     ...failedUpdate(pending, service),
     state: state === 'rollback_completed' ? 'rolledBack' : 'failed',
+    ...(isUpdating(service) && service.stopped === undefined ? { waitsFor: 'rollback' } : {}),
   };
 }
 
@@ -164,32 +104,59 @@ function replacedOutcome(
 function heldOutcome(pending: PendingService, observation: Observation): ServiceOutcome | undefined {
   const { service } = observation;
   if (service.stopped !== undefined || pausedBy(service) !== undefined) {
-    return { state: 'inProgress' };
+    return { state: 'inProgress', waitsFor: service.stopped === undefined ? 'resume' : 'start' };
   }
+  const run = preStartOutcome(service);
+  if (run?.state === 'failed') {
+    return run;
+  }
+  const dependency = dependencyOutcome(phaseOf(pending), observation);
+  const isOwnFailure = isUpdatePaused(service) && service.waitingFor?.failure === undefined;
+  return isOwnFailure ? failedUpdate(pending, service) : (dependency ?? run);
+}
+
+/** Returns the outcome for a service whose `pre_start` steps have not succeeded. Each step has its own deadline. */
+export function preStartOutcome(service: Service): ServiceOutcome | undefined {
   const run = awaitedRun(service);
-  if (run !== undefined && (run.state === 'failed' || run.retryUntilMs !== undefined)) {
-    const { message = 'pre_start failed', steps, retryUntilMs } = run;
-    return failed(service, 'migration', { message, taskId: steps.at(-1)?.taskId, retryUntilMs });
+  if (run === undefined) {
+    return undefined;
   }
-  const dependency = dependencyReason(service);
-  if (dependency?.cause !== undefined) {
-    return withoutPhase(failed(service, phaseOf(pending), { message: describe(dependency) }));
+  const { state, message = 'pre_start failed', steps, retryUntilMs, rejections } = run;
+  return state === 'failed' || retryUntilMs !== undefined
+    ? failed(service, 'migration', { message, taskId: steps.at(-1)?.taskId, retryUntilMs })
+    : {
+        state: 'inProgress',
+        phase: 'migration',
+        waitsFor: 'preStart',
+        isRollingOut: rejections === undefined,
+      };
+}
+
+/** Returns the outcome for a service that waits for another one. */
+export function dependencyOutcome(
+  phase: 'migration' | 'rollout',
+  observation: Observation,
+): ServiceOutcome | undefined {
+  const { service, changedAtMs, nowMs } = observation;
+  const cause = dependencyReason(service);
+  if (cause === undefined || service.waitingFor === undefined) {
+    return undefined;
   }
-  if (isUpdatePaused(service)) {
-    return failedUpdate(pending, service);
+  const wait = {
+    state: 'inProgress',
+    waitsFor: 'dependency',
+    dependency: service.waitingFor.service,
+  } as const;
+  if (cause.cause !== undefined) {
+    // The change may have repaired the dependency.
+    return nowMs >= changedAtMs && nowMs < changedAtMs + FIRST_PASS_MS
+      ? { ...wait, changesAtMs: changedAtMs + FIRST_PASS_MS }
+      : withoutPhase(failed(service, phase, { message: describe(cause) }));
   }
-  if (dependency !== undefined) {
-    return isUpdating(service)
-      ? { state: 'inProgress' }
-      : withoutPhase(
-          untilDeadline(pending, observation, {
-            cause: dependency,
-            progressAtMs: 0,
-            defaultMs: DEFAULT_DEADLINE_MS.long,
-          }),
-        );
-  }
-  return run && { state: 'inProgress', phase: 'migration', isRollingOut: run.rejections === undefined };
+  const stall = { waitsFor: wait.waitsFor, cause, progressAtMs: 0, defaultMs: DEFAULT_DEADLINE_MS.long };
+  return isUpdating(service)
+    ? wait
+    : { ...withoutPhase(untilDeadline(phase, observation, stall)), dependency: wait.dependency };
 }
 
 /** The `pre_start` steps of a scheduled job, or of a service without replicas, are deferred until its next task. */
@@ -217,101 +184,34 @@ function stepOf(service: Service): string | undefined {
     : `canary at ${String(weight)}%${waitsFor === 'traffic' ? ', waiting for more traffic' : ''}`;
 }
 
+/** A rolling update fails by its own deadlines, so this only reports what it waits for. */
+function updateWaitOf({ service, tasks, nowMs }: Observation): ServiceOutcome['waitsFor'] {
+  const stage = activeStageOf(service);
+  if (stage?.waitsFor === 'promotion') {
+    return 'promotion';
+  }
+  if (stage?.waitsFor === 'traffic' && nowMs - stage.sinceMs >= NO_TRAFFIC_MS) {
+    return 'traffic';
+  }
+  const hasData = (service.spec.task.container.mounts ?? []).length > 0 || service.foundData !== undefined;
+  return (hasData ? volumeWaitOf(tasks()) : undefined) ?? 'tasks';
+}
+
 function rolloutOutcome(pending: PendingService, observation: Observation): ServiceOutcome {
-  const { service } = observation;
-  const state = service.updateStatus?.state;
+  const { service, tasks, nodeOf, nowMs } = observation;
   const phase = phaseOf(pending);
   if (isUpdating(service)) {
-    return defined({ state: 'inProgress', phase, isRollingOut: true, step: stepOf(service) });
+    const waitsFor = updateWaitOf(observation);
+    return defined({ state: 'inProgress', phase, waitsFor, isRollingOut: true, step: stepOf(service) });
   }
-  const hasCompleted = state !== undefined && failedSlots(service) === 0 && phase === 'rollout';
-  return hasCompleted || service.schedule !== undefined
-    ? { state: 'live', phase }
-    : taskOutcome(pending, observation);
-}
-
-/** Decides by the tasks if no rolling update does: for a new service, a job, or a change in place. */
-function taskOutcome(pending: PendingService, observation: Observation): ServiceOutcome {
-  const { service, nodeOf, nowMs } = observation;
-  const phase = phaseOf(pending);
-  const summary = summarise(service, observation.tasks(), nodeOf, nowMs);
-  const running = summary.slots.flatMap(({ current }) =>
-    current?.status.state === 'running' ? current : [],
-  );
-  const progressAtMs = running.reduce((last, { startedAtMs = 0 }) => Math.max(last, startedAtMs), 0);
-  const isWorking = (summary.isJob || phase === 'migration') && running.length > 0;
-  if (!isWorking && isServed(service, summary)) {
-    const changesAtMs = stableAtMs(observation, summary, progressAtMs);
-    return changesAtMs <= nowMs ? { state: 'live', phase } : { state: 'inProgress', phase, changesAtMs };
+  if (service.schedule !== undefined) {
+    return { state: 'live', phase };
   }
-  const culprit = summary.culprit ?? summary.checking;
-  const cause = causeReason({ culprit, loop: summary.loop }, nodeOf);
-  if (keepsFailing(service, summary)) {
-    const message = cause === undefined ? 'new tasks failed' : describe(cause);
-    return failed(service, phase, { message, taskId: culprit?.id });
-  }
-  const defaultMs = summary.slots
-    .flatMap(({ current }) => current ?? [])
-    .reduce<number>(
-      (longest, { status }) => Math.max(longest, defaultDeadlineMs({ status, spec: service.spec.task })),
-      DEFAULT_DEADLINE_MS.short,
-    );
-  return isWorking
-    ? { state: 'inProgress', phase }
-    : untilDeadline(pending, observation, { cause, progressAtMs, defaultMs, taskId: culprit?.id });
-}
-
-/** An old task that serves alongside a failing replacement does not count. */
-function isServed({ lastGood, specVersion }: Service, { healthy, desired, slots }: ServiceSummary): boolean {
-  const oldVersion =
-    lastGood === undefined || lastGood.specVersion === specVersion ? -1 : lastGood.specVersion;
-  return (
-    healthy >= desired &&
-    slots.every(({ serving }) => serving === undefined || serving.specVersion > oldVersion)
-  );
-}
-
-function stableAtMs(
-  { service, leaderSinceMs }: Observation,
-  { desired }: ServiceSummary,
-  startedAtMs: number,
-): number {
-  if (desired === 0 && service.spec.mode.type.startsWith('global')) {
-    return Math.max(service.updatedAtMs, leaderSinceMs) + FIRST_PASS_MS;
-  }
-  return startedAtMs === 0 ? 0 : startedAtMs + effectiveUpdateConfig(service.spec.update).monitorNs / 1e6;
-}
-
-function keepsFailing(service: Service, { loop, culprit, slots }: ServiceSummary): boolean {
-  const hasGivenUp =
-    culprit !== undefined &&
-    !isActive(culprit) &&
-    hasFailed(culprit, mayComplete(service)) &&
-    !slots.some(({ current, history }) => current !== undefined && history.includes(culprit));
-  return hasGivenUp || failedSlots(service) > 0 || (loop?.count ?? 0) >= CRASH_LOOP_COUNT_FAILED;
-}
-
-interface Stall {
-  readonly cause: Reason | undefined;
-  readonly progressAtMs: number;
-  readonly defaultMs: number;
-  readonly taskId?: string | undefined;
-}
-
-/** Applies the deadline of an update to a service that has no update status. */
-function untilDeadline(
-  pending: PendingService,
-  { service, leaderSinceMs, nowMs }: Observation,
-  { cause, progressAtMs, defaultMs, taskId }: Stall,
-): ServiceOutcome {
-  const limitMs = ownDeadlineMs(service.spec) ?? defaultMs;
-  const changesAtMs = Math.max(service.updatedAtMs, leaderSinceMs, progressAtMs) + limitMs;
-  const phase = phaseOf(pending);
-  if (nowMs < changesAtMs) {
-    return { state: 'inProgress', phase, changesAtMs };
-  }
-  const reason = cause === undefined ? '' : `: ${describe(cause)}`;
-  return failed(service, phase, { message: `no progress for ${formatDurationMs(limitMs)}${reason}`, taskId });
+  const summary = summarise(service, tasks(), nodeOf, nowMs);
+  const isProved = hasProvedItself(service, summary, nowMs);
+  return isProved && pending.hasRollout === true && phase === 'rollout'
+    ? afterOldTasks(phase, observation, summary)
+    : taskOutcome({ phase, isProved, hasFailedSlots: failedSlots(service) > 0 }, observation, summary);
 }
 
 /** Returns the runs of `pre_start`, or of a job on whose completion another service depends. */

@@ -17,7 +17,7 @@ import type { PatchFields, ReadTx, WriteTx } from '@skep/store';
 
 import type { Controller, Term } from '../../consensus/leadership/controller.ts';
 import { leaderContext } from '../../consensus/state/state-access.ts';
-import { failureMessage } from '../deployments/service-outcome.ts';
+import { failureMessage } from '../deployments/outcome.ts';
 import { isFinalBuildError } from '../gitops/commit-builder.ts';
 import { isTransient } from '../gitops/git-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';

@@ -32,15 +32,19 @@ export function stackRollbackTarget({ revision, releases }: Stack): number | und
   return releases.good.find((good) => good.revision !== revision)?.revision;
 }
 
+/** Whether the entire stack rolls back if the deployment of its current revision fails. */
+export function rollsBackOnFailure({ failureAction, releases, incompleteDeploy }: Stack): boolean {
+  return (
+    failureAction === 'rollback' &&
+    releases?.good[0] !== undefined &&
+    releases.rollbackError === undefined &&
+    incompleteDeploy === undefined
+  );
+}
+
 /** Returns the failed deployment of a stack that must roll back now. A rollback is never rolled back. */
 export function failureToRollBack(tx: ReadTx, stack: Stack): Deployment | undefined {
-  const { failureAction, releases, incompleteDeploy } = stack;
-  if (
-    failureAction !== 'rollback' ||
-    releases?.good[0] === undefined ||
-    releases.rollbackError !== undefined ||
-    incompleteDeploy !== undefined
-  ) {
+  if (!rollsBackOnFailure(stack)) {
     return undefined;
   }
   const deployment = failedDeploymentOf(tx, stack);
