@@ -188,6 +188,7 @@ test('the leader redacts stack sources that an earlier version stored', async ()
       source: SOURCE,
       variables: VARIABLES,
       deployedBy: 'ada',
+      releases: { history: [], good: [] },
     }),
   );
   const upgraded = await TestApiServer.start(old.first);

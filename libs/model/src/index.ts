@@ -348,7 +348,15 @@ export {
   retainedRevisions,
   rollbackTarget,
 } from './service-revisions.ts';
-export { Stack, StackSnapshot, type GoodStackRevision, type StackReleases } from './stack.ts';
+export {
+  Stack,
+  StackReleaseState,
+  StackSnapshot,
+  currentReleaseOf,
+  type GoodStackRevision,
+  type StackRelease,
+  type StackReleases,
+} from './stack.ts';
 export { GitCommit, StackGit, StackGitBuild, StackGitOwner } from './stack-git.ts';
 export { START_AFTER_LABEL, formatStartAfter, startAfterOf, type StartAfter } from './start-order.ts';
 export { stopSettingsOf, withStopSettings } from './stop-settings.ts';

@@ -24,6 +24,7 @@ const GoodStackRevision = z.strictObject({
   services: z.array(
     z.strictObject({
       name: z.string(),
+      specVersion: z.int().nonnegative().optional(),
       fileDigest: z.string().optional(),
       image: z.string(),
       /** The digest that ran. */
@@ -40,11 +41,34 @@ const GoodStackRevision = z.strictObject({
 });
 export type GoodStackRevision = z.infer<typeof GoodStackRevision>;
 
+/** A release is `good` once its deployment is live. A `failed` one can still become good, if a retry succeeds. */
+export const StackReleaseState = z.enum(['candidate', 'good', 'failed']);
+export type StackReleaseState = z.infer<typeof StackReleaseState>;
+
+/** One revision of a stack, which releases its services, jobs and migrations together. */
+const StackRelease = z.strictObject({
+  revision: z.int().positive(),
+  state: StackReleaseState,
+  /** The highest spec version of the stack's services after the deploy. Higher ones are separate updates. */
+  specVersion: z.int().nonnegative(),
+  /** The Git commit that it deploys or restores. */
+  commitId: z.string().optional(),
+  /** It restores an earlier revision. */
+  isRollback: z.literal(true).optional(),
+  /** Its migrations may not have run, so deploying it again is a retry and not a rollback. */
+  isUnproven: z.literal(true).optional(),
+  /** One of its services has been rolled back, or its canary aborted. */
+  hasRolledBackService: z.literal(true).optional(),
+  /** Present while a separate update of one of its services has failed. */
+  hasFailedUpdate: z.literal(true).optional(),
+});
+export type StackRelease = z.infer<typeof StackRelease>;
+
 const StackReleases = z.strictObject({
-  /** The last revisions that served, newest first. Revisions with the same content count once. */
+  /** The recent releases, newest first. The first one is that of the current revision. */
+  history: z.array(StackRelease),
+  /** What the last good releases need, newest first. Releases with the same content count once. */
   good: z.array(GoodStackRevision),
-  /** The revisions since the last good release that have not served. Their migrations may not have run. */
-  unproven: z.array(z.int().positive()),
   /** The services that are removed once the current revision is live. */
   deferredIds: z.array(z.string()).optional(),
   /** Why the automatic rollback of the current revision was rejected. It is not retried. */
@@ -65,8 +89,7 @@ export const Stack = z.strictObject({
   message: z.string().optional(),
   /** Snapshots of the current and earlier revisions, newest first. */
   copies: z.array(StackSnapshot).optional(),
-  /** Absent if the current revision has no deployment record. */
-  releases: StackReleases.optional(),
+  releases: StackReleases,
   /** Present if the entire stack rolls back when a deployment fails. */
   failureAction: z.literal('rollback').optional(),
   /** The backup that this revision was restored from. Git sync deploys nothing over it automatically. */
@@ -86,3 +109,10 @@ export const Stack = z.strictObject({
   incompleteDeploy: z.strictObject({ replaced: z.array(z.string()) }).optional(),
 });
 export type Stack = z.infer<typeof Stack>;
+
+/** Returns the release of the current revision of a stack. */
+export const currentReleaseOf = ({
+  revision,
+  releases,
+}: Pick<Stack, 'revision' | 'releases'>): StackRelease =>
+  releases.history[0] ?? { revision, state: 'candidate', specVersion: 0 };

@@ -26,6 +26,7 @@ import {
   type Service,
   type Task,
   type TaskSpec,
+  type Stack,
 } from '@skep/model';
 import { hasAutoscaleLabels } from '@skep/model/autoscale-labels';
 import { STANDBYS_LABEL, VOLUME_SIZE_LABEL } from '@skep/model/replication';
@@ -156,7 +157,8 @@ const INDEXES = {
   stack: {
     projectPrefix: ({ name }): Keys => prefixOf(name),
     /** The IDs of the networks, secrets and configs of its good revisions. */
-    reference: ({ releases }): Keys => releases?.good.flatMap(({ objectIds }) => objectIds),
+    // Objects are indexed as stored, also before their migration.
+    reference: ({ releases }: Partial<Stack>): Keys => releases?.good.flatMap(({ objectIds }) => objectIds),
   },
   node: {
     /** Includes a node that is being promoted or demoted. */

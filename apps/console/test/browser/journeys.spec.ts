@@ -150,7 +150,7 @@ test('shows and resets stack drift, and rolls back to an earlier revision', asyn
 
   manager.world.changeInBatches((tx) => {
     const good = [{ revision: 2, services: [], objectIds: [], volumes: [] }];
-    tx.patch('stack', tx.byName('stack', 'shop')?.id ?? '', { releases: { good, unproven: [] } });
+    tx.patch('stack', tx.byName('stack', 'shop')?.id ?? '', { releases: { good, history: [] } });
   });
   await expect(page.getByRole('listitem').filter({ hasText: 'Last good revision' })).toContainText('#2');
   manager.history.isDown = true;

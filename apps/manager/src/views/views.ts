@@ -17,6 +17,7 @@ import type {
 import { certificateExpiryMs } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import {
+  currentReleaseOf,
   failoverSettingsOf,
   type ApiToken,
   type Cluster,
@@ -178,11 +179,18 @@ export function toStackRow(stack: Stack): StackRow {
     releases,
     ...row
   } = stack;
+  const { state, hasRolledBackService } = currentReleaseOf(stack);
+  const failed = releases.history.filter((each) => each.state === 'failed').map(({ revision }) => revision);
+  const lastGoodRevision = releases.good[0]?.revision;
   return {
     ...row,
     ...defined<Partial<StackRow>>({
-      lastGoodRevision: releases?.good[0]?.revision,
-      rollbackError: releases?.rollbackError,
+      releaseState: state,
+      failedRevisions: failed.length === 0 ? undefined : failed,
+      hasRolledBackService,
+      lastGoodRevision,
+      lastGoodCommit: releases.history.find(({ revision }) => revision === lastGoodRevision)?.commitId,
+      rollbackError: releases.rollbackError,
     }),
     rollbackRevision: stackRollbackTarget(stack) ?? null,
     updatedAtMs: deployedAtMs ?? row.updatedAtMs,

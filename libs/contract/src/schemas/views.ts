@@ -20,6 +20,7 @@ import {
   Service,
   ServiceSpec,
   Stack,
+  StackReleaseState,
   Task,
   User,
 } from '@skep/model';
@@ -264,9 +265,20 @@ export const StackView = z.strictObject({
     deployedAtMs: true,
     releases: true,
   }).shape,
+  /** The state of the current revision. */
+  releaseState: StackReleaseState.optional(),
+  /** The recent revisions whose release failed, newest first. */
+  failedRevisions: z.array(z.int().positive()).optional(),
+  /** Present if a service has been rolled back, or its canary aborted, since the last deploy. */
+  hasRolledBackService: z.literal(true).optional(),
+  /** The Git commit of `lastGoodRevision`. */
+  lastGoodCommit: z.string().optional(),
   /** The newest revision that served. */
   lastGoodRevision: z.int().positive().optional(),
-  /** The revision that a rollback restores by default, or null if there is none. */
+  /**
+   * The revision that a rollback restores by default, or null if there is none. It is the current one while the
+   * separate update of a service has failed.
+   */
   rollbackRevision: z.int().positive().nullable().optional(),
   /** Why the automatic rollback of the current revision was rejected. */
   rollbackError: z.string().optional(),

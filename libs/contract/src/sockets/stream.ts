@@ -58,7 +58,16 @@ export interface TaskRow extends Omit<Task, 'spec' | 'assignedGenericResources' 
 export interface StackRow
   extends
     Omit<Stack, 'source' | 'variables' | 'copies' | 'git' | 'deployedAtMs' | 'releases'>,
-    Pick<StackView, 'lastGoodRevision' | 'rollbackRevision' | 'rollbackError'> {
+    Pick<
+      StackView,
+      | 'releaseState'
+      | 'failedRevisions'
+      | 'hasRolledBackService'
+      | 'lastGoodCommit'
+      | 'lastGoodRevision'
+      | 'rollbackRevision'
+      | 'rollbackError'
+    > {
   readonly git?: StackGitSummary;
 }
 

@@ -33,7 +33,7 @@ function storedProblems({ name: self, git, releases, incompleteDeploy, isQuarant
       reason: { code: 'stack.syncFailed', params: { self, message }, sinceMs },
     });
   }
-  if (releases?.rollbackError !== undefined) {
+  if (releases.rollbackError !== undefined) {
     const reason = { code: 'stack.rollbackFailed', params: { self, message: releases.rollbackError } };
     problems.push({ severity: 'error', reason, alert: { holdMs: 0 } });
   }

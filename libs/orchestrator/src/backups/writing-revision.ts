@@ -1,4 +1,10 @@
-import { FILE_DIGEST_LABEL, STACK_LABEL, retainedRevisions, type Service } from '@skep/model';
+import {
+  FILE_DIGEST_LABEL,
+  STACK_LABEL,
+  currentReleaseOf,
+  retainedRevisions,
+  type Service,
+} from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 interface Writer {
@@ -25,11 +31,10 @@ export function writingRevision(tx: ReadTx, name: string, writers: readonly Writ
   if (stack === undefined || specs.length === 0) {
     return undefined;
   }
-  const { good = [], unproven = [] } = stack.releases ?? {};
-  if (!unproven.includes(stack.revision) && specs.every(({ isCurrent }) => isCurrent)) {
+  if (currentReleaseOf(stack).isUnproven !== true && specs.every(({ isCurrent }) => isCurrent)) {
     return stack.revision;
   }
-  const served = good.find(({ services }) =>
+  const served = stack.releases.good.find(({ services }) =>
     specs.every((spec) =>
       services.some((each) => each.name === spec.name && each.fileDigest === spec.digest),
     ),

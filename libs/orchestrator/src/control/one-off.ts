@@ -22,6 +22,7 @@ import { isActive, isAlive } from '../tasks/slot.ts';
 import { concurrentTasks, exclusiveClaims, isGlobal } from '../volumes/claims.ts';
 import { invalidField } from './env.ts';
 import { resolveNode, resolveService } from './resolve.ts';
+import { withReleasedRevision } from './stacks/released-revision.ts';
 import { assertNotHeld } from './stacks/stack-hold.ts';
 
 export interface OneOffRequest {
@@ -43,7 +44,7 @@ export function createOneOff(
   { service: ref, options, actor, requestId, sandbox }: OneOffRequest,
   { id, allocator }: { readonly id: string; readonly allocator: AddressAllocator },
 ): Task {
-  const service = resolveService(tx, ref);
+  const service = withReleasedRevision(tx, resolveService(tx, ref));
   assertNotHeld(tx, service.spec.labels?.[STACK_LABEL]);
   const node = sandbox?.nodeId ?? options.node;
   const selected = node === undefined ? undefined : resolveNode(tx, node);

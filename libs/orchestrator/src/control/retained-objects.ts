@@ -45,7 +45,7 @@ export function holdersOf(tx: ReadTx, id: string): Holder[] {
       hasFailed: hasReleaseFailed(service),
     }));
   const stacks = tx.find('stack', 'reference', id).flatMap((stack): Holder[] => {
-    const good = stack.releases?.good[0];
+    const good = stack.releases.good[0];
     if (good === undefined || good.revision === stack.revision || !good.objectIds.includes(id)) {
       return [];
     }

@@ -16,6 +16,7 @@ import { runHistoryOf } from '../schedules/run-history.ts';
 import { scheduleFacts, writeSchedule } from '../schedules/run-schedule.ts';
 import { scheduleSettingsOf } from '../schedules/settings.ts';
 import { withNextTick } from './schedule-labels.ts';
+import { promoteJob } from './stacks/released-revision.ts';
 import { assertNotStopped } from './stopped-service.ts';
 
 const NEXT_TICKS_SHOWN = 5;
@@ -50,12 +51,21 @@ export function describeSchedule(tx: ReadTx, service: Service): ScheduleDescript
 
 /**
  * Starts a run now, also while the schedule is suspended. The concurrency policy applies.
- * @throws SwarmError `failed_precondition` if the policy allows no further run.
+ * @throws SwarmError `failed_precondition` if the policy allows no further run, or the job is not released.
  */
-export function runNow(tx: WriteTx, service: Service, by: string): Service {
+export function runNow(tx: WriteTx, stored: Service, by: string): Service {
+  // A client can learn that a deployment is live before the release controller does.
+  const service = promoteJob(tx, stored);
   const state = requireSchedule(service);
   assertNotStopped(service, `run ${service.spec.name}`);
   const facts = scheduleFacts(tx, service, tx.nowMs);
+  const unreleased = facts.releaseObstacle();
+  if (unreleased !== undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `cannot run ${service.spec.name}: ${unreleased}; wait until the deploy is live, or deploy a corrected file`,
+    );
+  }
   const obstacle = obstacleOf(state, facts.settings);
   if (obstacle !== undefined) {
     throw new SwarmError(

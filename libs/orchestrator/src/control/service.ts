@@ -48,6 +48,7 @@ import {
   withTrafficFields,
 } from './service-traffic.ts';
 import { assertSidecarNotScaled, assertSidecarRelations } from './sidecar-checks.ts';
+import { heldJobFields } from './stacks/released-revision.ts';
 import { assertStaysInStack, stoppedField } from './stopped-service.ts';
 import {
   isDeployOf,
@@ -191,6 +192,7 @@ function replaceSpec(
     ...rest,
     ...wakeFields(service, tx.nowMs),
     ...revisionFields(tx, service, { spec, specVersion }),
+    ...heldJobFields(tx, service, { spec, specVersion }, origin),
     ...runAfterChange(
       service,
       { spec, specVersion, ...digests },

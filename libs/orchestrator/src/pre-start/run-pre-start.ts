@@ -12,6 +12,7 @@ import type { NewObject, ReadTx, WriteTx } from '@skep/store';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isBetweenRuns, isOff } from '../reconciler/start-order.ts';
 import type { Hold } from '../reconciler/task-plan.ts';
+import { isHeldJob } from '../tasks/good-revision.ts';
 import { isAlive } from '../tasks/slot.ts';
 import { startTimeoutMs } from '../tasks/update-deadline.ts';
 import {
@@ -50,7 +51,7 @@ export function runPreStart(
     return dependency;
   }
   // A service that starts no task does not wait for its dependencies, so its steps are deferred.
-  const isIdle = isOff(service) || isBetweenRuns(service);
+  const isIdle = isOff(service) || isBetweenRuns(service) || isHeldJob(service);
   const observed = observe(tx, service, stored);
   const mayStart = !isIdle && dependency === undefined && !isUpdatePaused(service);
   const { run, task }: Progress = mayStart ? startNext(tx, service, observed, context) : { run: observed };

@@ -11,7 +11,7 @@ import {
   updateService,
   withImage,
 } from '../control/service.ts';
-import { currentReleases } from '../control/stacks/stack-releases.ts';
+import { settledReleases } from '../control/stacks/stack-releases.ts';
 import { startStack, stopStack } from '../control/stacks/stack-stop.ts';
 import { deployStack } from '../control/stacks/stack.ts';
 import { newTask } from '../reconciler/apply-task-plan.ts';
@@ -194,8 +194,9 @@ test('a stack keeps the quota of its last good revision until the next one is go
   const prove = (): void =>
     team.run((tx) => {
       const stack = tx.byName('stack', 'team--s')!;
-      // Without a record of its releases, a stack whose services are not updating counts as good.
-      tx.patch('stack', stack.id, { releases: currentReleases(tx, { ...stack, releases: undefined }) });
+      const history = stack.releases.history.map((release) => ({ ...release, state: 'good' as const }));
+      const releases = settledReleases(tx, { ...stack, releases: { ...stack.releases, history } });
+      tx.patch('stack', stack.id, { releases });
     });
   deploy({ a: 3, b: 1 });
   prove();

@@ -96,7 +96,7 @@ function projectChanges(tx: WriteTx): ProjectChange[] {
   const stacks = changedOf(tx, 'stack');
   // A deploy reserves the usage of the last good revision, even if it only removes services.
   const deployed = stacks.flatMap(({ before, after }) =>
-    after?.releases?.good[0] !== undefined && after.revision !== before?.revision ? after.name : [],
+    after?.releases.good[0] !== undefined && after.revision !== before?.revision ? after.name : [],
   );
   const names = [
     ...specs.map(({ after }) => after.spec.name),

@@ -74,7 +74,7 @@ export function reservedRevisionOf({
   revision,
   incompleteDeploy,
 }: Stack): GoodStackRevision | undefined {
-  const [good] = releases?.good ?? [];
+  const [good] = releases.good;
   return good?.revision !== revision || incompleteDeploy !== undefined ? good : undefined;
 }
 

@@ -17,7 +17,7 @@ import { keepSlotOrder } from '../clock/repair-times.ts';
 import { runAfterChange } from '../pre-start/request-run.ts';
 import { restrictedRollback } from '../routes/restrictions.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
-import { fallbackOf, following, provenFields, runsOnce } from '../tasks/good-revision.ts';
+import { fallbackOf, following, provenFields, runsOnce, withRunRevision } from '../tasks/good-revision.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
 import { targetTaskOf } from '../tasks/sidecars.ts';
 import { skipRun } from '../tasks/skipped-run.ts';
@@ -41,7 +41,7 @@ export function newTask(
   planned: NewTask,
   context: { id: string; nowMs: number },
 ): NewObject<Task> {
-  const service = (planned.isLastGood === true ? fallbackOf(owner) : undefined) ?? owner;
+  const service = (planned.isLastGood === true ? fallbackOf(owner) : undefined) ?? withRunRevision(owner);
   const ports = portsOf(owner, service.spec);
   return {
     id: context.id,

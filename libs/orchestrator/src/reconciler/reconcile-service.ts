@@ -1,6 +1,7 @@
 import { assertNever } from '@skep/kernel';
 import { isRunSkipped, isSuspended, type Node } from '@skep/model';
 
+import { withRunRevision } from '../tasks/good-revision.ts';
 import { isGone } from '../tasks/slot.ts';
 import { reconcileGlobal } from './reconcile-global.ts';
 import { reconcileGlobalJob, reconcileReplicatedJob, reconcileScheduledJob } from './reconcile-job.ts';
@@ -16,7 +17,11 @@ const POLL_MS = 500;
 
 /** Computes the plan for a service of any mode. For a service that is pending deletion, the plan removes all tasks. */
 export function reconcileService(base: ReconcileInput & { readonly nodes: () => readonly Node[] }): TaskPlan {
-  const input = { ...base, tasks: base.tasks.filter((task) => !isGone(task)) };
+  const input = {
+    ...base,
+    service: withRunRevision(base.service),
+    tasks: base.tasks.filter((task) => !isGone(task)),
+  };
   const { service } = input;
   if (service.pendingDelete === true) {
     const plan = emptyPlan();

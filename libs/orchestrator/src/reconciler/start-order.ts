@@ -7,6 +7,7 @@ import {
   isLostTask,
   isUpdatePaused,
   isUpdateUnfinished,
+  rollbackTarget,
   runsInProgress,
   startAfterOf,
   isRunSkipped,
@@ -20,6 +21,7 @@ import {
 import { passesReadiness } from '@skep/model/readiness-check';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { runsOnce, withRunRevision } from '../tasks/good-revision.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
 import { targetServiceOf } from '../tasks/sidecars.ts';
 import { needsUnfinishedRun } from '../tasks/skipped-run.ts';
@@ -54,9 +56,9 @@ export function blockingDependency(tx: ReadTx, service: Service, nowMs: number):
   ) {
     return { service: target };
   }
-  return service.pendingDelete === true || startAfterOf(service.spec.labels).length === 0
+  return service.pendingDelete === true || startAfterOf(withRunRevision(service).spec.labels).length === 0
     ? undefined
-    : findWait(service, { tx, nowMs, originId: service.id, visited: new Set() });
+    : findWait(withRunRevision(service), { tx, nowMs, originId: service.id, visited: new Set() });
 }
 
 function findWait(service: Service, search: Search): DependencyWait | undefined {
@@ -79,6 +81,7 @@ function findWait(service: Service, search: Search): DependencyWait | undefined 
     if (
       isRunSkipped(dependency) ||
       isMet(dependency, condition, slots) ||
+      servesScheduledJob(tx, dependency, service) ||
       needsSidecars(tx, dependency, slots)
     ) {
       continue;
@@ -90,6 +93,16 @@ function findWait(service: Service, search: Search): DependencyWait | undefined 
     first ??= { service: name };
   }
   return first;
+}
+
+/** A scheduled job that is older than the current revision of its dependency needs only the good one before it. */
+function servesScheduledJob(tx: ReadTx, dependency: Service, job: Service): boolean {
+  if (job.schedule === undefined || job.specVersion >= dependency.specVersion) {
+    return false;
+  }
+  return runsOnce(tx, dependency)
+    ? rollbackTarget(dependency) !== undefined
+    : tx.hasTask(dependency.id, (task) => isRunning(task) && passesReadiness(task));
 }
 
 /** Returns a running task that ends the wait of its service for dependencies, for as long as it is unchanged. */

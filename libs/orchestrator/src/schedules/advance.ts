@@ -11,6 +11,8 @@ const CLOCK_WAIT_MAX_MS = 86_400_000;
 
 export interface ScheduleFacts extends RunFacts {
   readonly settings: ScheduleSettings;
+  /** Returns why the job's stack has not released it. */
+  readonly releaseObstacle: () => string | undefined;
 }
 
 /** Ends the runs that have finished or timed out, and handles the ticks that are due. Returns `state` if nothing changes. */
@@ -117,7 +119,7 @@ function handleTicks(state: ScheduleState, facts: ScheduleFacts): ScheduleState 
     tickMs > firstMs
       ? missUntil(lastTick(settings, firstMs, tickMs - 1), 'not started before the next tick')
       : next;
-  const obstacle = obstacleOf(caughtUp, settings);
+  const obstacle = facts.releaseObstacle() ?? obstacleOf(caughtUp, settings);
   return obstacle === undefined
     ? startRun(caughtUp, { trigger: 'schedule', tickMs }, facts)
     : skipTick(caughtUp, { tickMs, error: obstacle }, nowMs);

@@ -2,13 +2,16 @@ import { runsInProgress, type JobRun, type ScheduleState, type Service } from '@
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { changedFromOf } from '../control/env.ts';
+import { releaseObstacleOf } from '../control/stacks/released-revision.ts';
+import { withRunRevision } from '../tasks/good-revision.ts';
 import { advanceSchedule, nextScheduleTime, type ScheduleFacts } from './advance.ts';
 import { recordRuns, removeRecords, withoutRecordedRuns } from './run-history.ts';
 import { scheduleSettingsOf } from './settings.ts';
 
 export function scheduleFacts(tx: ReadTx, service: Service, nowMs: number): ScheduleFacts {
   return {
-    service,
+    service: withRunRevision(service),
+    releaseObstacle: () => releaseObstacleOf(tx, service),
     settings: scheduleSettingsOf(service.spec.labels),
     tasks: tx.tasksByService(service.id),
     node: (id) => tx.get('node', id),

@@ -45,6 +45,14 @@ export function fallbackOf(service: Service): Service | undefined {
   return fallback;
 }
 
+/** Whether a scheduled job runs its last good revision, because the release of its stack is not good. */
+export const isHeldJob = (service: Service): boolean =>
+  service.schedule !== undefined && fallbackOf(service) !== undefined;
+
+/** Returns a service with the revision that its new runs get. Only a held job differs from the stored service. */
+export const withRunRevision = (service: Service): Service =>
+  (service.schedule && fallbackOf(service)) ?? service;
+
 /** Whether the current revision has failed, so that every task that starts must be of the last good one. */
 export function hasReleaseFailed(service: Service): boolean {
   const isFailed =

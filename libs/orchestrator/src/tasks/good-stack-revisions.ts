@@ -4,7 +4,7 @@ import type { ReadTx } from '@skep/store';
 import { imageDigestOf, tagDigestOf } from './image-digests.ts';
 
 export function goodStackRevisions(tx: ReadTx): GoodStackRevision[] {
-  return tx.list('stack').flatMap(({ releases }) => releases?.good ?? []);
+  return tx.list('stack').flatMap(({ releases }) => releases.good);
 }
 
 /** Returns the images that services run or that a rollback restores, as written, with the digest that ran if it is known. */

@@ -8,6 +8,7 @@ import {
   mapImages,
   originServiceIdOf,
   pinnedDigestOf,
+  retainedRevisions,
   retainedSpecs,
   serviceOfTask,
   type Cluster,
@@ -48,7 +49,10 @@ export function imageDigestOf(service: Service, { task }: ServiceSpec = service.
 /** Returns the spec whose digest a task shares. Undefined if it has its own digest, or is a one-off task with another image. */
 function revisionSpecOf(service: Service, task: Task): TaskSpec | undefined {
   const { image } = task.spec.container;
-  const spec = task.oneOff === undefined ? task.spec : serviceOfTask(service, task).spec.task;
+  const revisionOfOneOff = (): Pick<Service, 'spec'> =>
+    retainedRevisions(service).find(({ specVersion }) => specVersion === task.specVersion) ??
+    serviceOfTask(service, task);
+  const spec = task.oneOff === undefined ? task.spec : revisionOfOneOff().spec.task;
   return pinnedDigestOf(image) === undefined && spec.container.image === image ? spec : undefined;
 }
 

@@ -156,7 +156,7 @@ export class RollbackExtension implements WorldExtension {
     // Start failures of the engine can also fail a first release or a rollback, which then stays failed.
     this.#isSettled =
       state === 'live'
-        ? stack.releases?.good[0]?.revision === stack.revision && stack.releases.deferredIds === undefined
+        ? stack.releases.good[0]?.revision === stack.revision && stack.releases.deferredIds === undefined
         : state === 'failed' && (stack.deployedBy === 'system' || this.#liveSources.size === 0);
     if (state === 'live') {
       this.#liveSources.add(stack.source);

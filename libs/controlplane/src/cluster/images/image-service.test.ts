@@ -112,7 +112,14 @@ test('retains images that a rollback or a stack revision needs', () => {
     const rest = { specVersion: 1, changedFrom: 1 };
     tx.create('service', { id: 's1', spec: spec('app:2'), previousSpec: spec('app:1@sha256:m-a'), ...rest });
     const copies = [{ revision: 1, packed: 'image: app@sha256:m-b', payloads: {} }];
-    tx.create('stack', { id: 'k1', name: 'shop', revision: 2, deployedBy: 'ada', copies });
+    tx.create('stack', {
+      id: 'k1',
+      name: 'shop',
+      revision: 2,
+      deployedBy: 'ada',
+      releases: { history: [], good: [] },
+      copies,
+    });
   });
   const images = ['sha256:a', 'sha256:b', 'sha256:c'];
   const response = service.spare({ images }, 'n1');
@@ -142,7 +149,14 @@ test('a tag is superseded once a service needs a newer image of its repository, 
     const spec = { name: 'web', task: { container }, mode: { type: 'replicated' as const, replicas: 0 } };
     tx.create('service', { id: 's1', spec, specVersion: 1, changedFrom: 1 });
     const copies = [{ revision: 1, packed: 'image: app:12', payloads: {} }];
-    tx.create('stack', { id: 'k1', name: 'shop', revision: 2, deployedBy: 'ada', copies });
+    tx.create('stack', {
+      id: 'k1',
+      name: 'shop',
+      revision: 2,
+      deployedBy: 'ada',
+      releases: { history: [], good: [] },
+      copies,
+    });
   });
   expect(service.spare({ images: images.map(({ id }) => id) }, 'n1')).toEqual({
     t: 'spare',

@@ -8,7 +8,16 @@ test.each([3, 60])('after a deployment, only its revision is decoded, with %i st
   const cluster = new MiniCluster();
   const deploy = (name: string): void => {
     const copies = [{ revision: 1, packed: `image: app:1@sha256:${name}\n`, payloads: {} }];
-    cluster.run((tx) => tx.create('stack', { id: name, name, revision: 1, deployedBy: 'ada', copies }));
+    cluster.run((tx) =>
+      tx.create('stack', {
+        id: name,
+        name,
+        revision: 1,
+        deployedBy: 'ada',
+        releases: { history: [], good: [] },
+        copies,
+      }),
+    );
   };
   Array.from({ length: count }, (_, index) => `s${String(index)}`).forEach(deploy);
   const cache = new WeakMap<object, string>();

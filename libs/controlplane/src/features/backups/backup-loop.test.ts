@@ -416,7 +416,13 @@ test('a stack has its own schedule while it exists, which a new schedule of the 
   const world = new World();
   await world.schedule(1);
   world.run((tx) => {
-    tx.create('stack', { id: 's', name: 'shop', revision: 1, deployedBy: 'ada' });
+    tx.create('stack', {
+      id: 's',
+      name: 'shop',
+      revision: 1,
+      deployedBy: 'ada',
+      releases: { history: [], good: [] },
+    });
     const { place, timing, keep, volumes } = setStackBackupPlan(tx, 'shop', {
       timing: { type: 'interval', everyMs: 10 * MINUTE },
       keep: { last: 2 },

@@ -62,7 +62,7 @@ function unrecordedRollback(
   isInterrupted: boolean,
 ): DeploymentRollback | undefined {
   const scope = 'stack';
-  if (stack.releases?.rollbackError !== undefined) {
+  if (stack.releases.rollbackError !== undefined) {
     return { scope, state: 'failed', message: failureMessage(stack.releases.rollbackError) };
   }
   // The rollback of a large stack takes several log entries, and gets its deployment with the last one.

@@ -243,7 +243,7 @@ export class DeploymentController implements Controller {
 function affectsDeployments(before: Stack, after: Stack | undefined): boolean {
   return (
     after === undefined ||
-    after.releases?.rollbackError !== before.releases?.rollbackError ||
+    after.releases.rollbackError !== before.releases.rollbackError ||
     rollsBackOnFailure(after) !== rollsBackOnFailure(before)
   );
 }

@@ -12,7 +12,7 @@ import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-s
 import { countReads } from '@skep/store/testing';
 
 import { neededImages } from '../../cluster/images/needed-images.ts';
-import { StackCluster } from './testing/stack-cluster.ts';
+import { StackCluster, deployed } from './testing/stack-cluster.ts';
 
 const JOB = { deploy: { mode: 'replicated-job', restart_policy: { condition: 'none' } } };
 const KINDS = {
@@ -26,14 +26,6 @@ const AUTOMATIC = { 'x-skep': { failure_action: 'rollback' } };
 const app = (migrate: string, web: string, kind: object = JOB) => ({
   services: { migrate: { image: migrate, ...kind }, web: { image: web, ...AFTER_MIGRATION } },
 });
-
-async function deployed(...files: object[]): Promise<StackCluster> {
-  const cluster = new StackCluster();
-  for (const file of files) {
-    await cluster.deploy(file);
-  }
-  return cluster;
-}
 
 describe.each(Object.entries(KINDS))('a migration that is a %s', (_title, kind) => {
   const v1 = app('once:1', 'web:1', kind);
@@ -107,12 +99,13 @@ describe('a rollback', () => {
     expect(cluster.store.view().list('secret')).toEqual([]);
   });
 
-  test('skips revisions that changed nothing, and a second one undoes it', async () => {
+  test('skips revisions that changed nothing, and a second one needs a revision', async () => {
     const v2 = app('once:2', 'web:2');
     const cluster = await deployed(app('once:1', 'web:1'), v2, v2, v2);
     await cluster.request({ rollback: true });
     expect(cluster.serving()).toEqual(['web:1']);
-    await cluster.request({ rollback: true });
+    await expect(cluster.request({ rollback: true })).rejects.toThrow('shop was already rolled back');
+    await cluster.request({ revision: 4 });
     expect(cluster.serving()).toEqual(['web:2']);
     expect(cluster.started('migrate')).toEqual(['once:1', 'once:2']);
   });
@@ -158,7 +151,9 @@ describe('a rollback', () => {
   test('returns to a revision that an earlier version deployed', async () => {
     const cluster = await deployed(app('once:1', 'web:1'));
     cluster.run((tx) => {
-      tx.patch('stack', cluster.stack().id, { releases: undefined });
+      tx.patch('stack', cluster.stack().id, {
+        releases: { good: [], history: [{ revision: 1, state: 'good', specVersion: 0 }] },
+      });
       tx.list('deployment').forEach(({ id }) => tx.remove('deployment', id));
     });
     await cluster.deploy(app('crash:2', 'web:2'));
@@ -232,7 +227,7 @@ describe('an automatic rollback', () => {
     await cluster.change((tx) => tx.patch('service', cluster.service('old').id, { pendingDelete: true }));
     await cluster.request({ source: JSON.stringify(published) }, 'other');
     await cluster.deploy(release('crash:2', 'web:2', 'api:2'));
-    expect(cluster.stack().releases?.rollbackError).toContain("port '8080' is already in use");
+    expect(cluster.stack().releases.rollbackError).toContain("port '8080' is already in use");
   });
 
   test('of a one-shot service alone does not run its old revision', async () => {
@@ -292,14 +287,14 @@ describe('a renamed service', () => {
     const cluster = await deployed(named('a', 'web:1', routed), { services });
     expect(cluster.service('a').handover?.ceded).toEqual(['shop.test']);
     const { stack } = await cluster.request({ rollback: true });
-    expect([stack.releases?.deferredIds, cluster.serving()]).toEqual([undefined, ['web:1']]);
+    expect([stack.releases.deferredIds, cluster.serving()]).toEqual([undefined, ['web:1']]);
   });
 
   test('is removed at once without the start-first setting, or if nothing else changes', async () => {
     const b = { image: 'web:1' };
     const cluster = await deployed({ services: { a: b, b } });
     const { stack } = await cluster.deploy({ services: { b } });
-    expect(stack.releases?.deferredIds).toBeUndefined();
+    expect(stack.releases.deferredIds).toBeUndefined();
     cluster.run((tx) => tx.patch('cluster', 'cluster', { startFirst: undefined }));
     await cluster.deploy(named('c', 'reject:2'));
     expect(cluster.serving()).toEqual([]);
@@ -344,6 +339,6 @@ test('the release of one stack does not examine the others', async () => {
     await cluster.request(file('web:1'), name);
   }
   const { byQuery } = await countReads(() => cluster.request(file('web:2')));
-  expect(cluster.view.byName('stack', 'shop')?.releases?.good[0]?.revision).toBe(2);
+  expect(cluster.view.byName('stack', 'shop')?.releases.good[0]?.revision).toBe(2);
   expect(byQuery['list stack']).toBeUndefined();
 });

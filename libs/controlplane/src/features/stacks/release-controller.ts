@@ -1,7 +1,8 @@
-import type { Deployment, Stack } from '@skep/model';
+import { STACK_LABEL, isRollbackRollout, type Deployment, type Service, type Stack } from '@skep/model';
+import { hasReleaseFailed } from '@skep/orchestrator';
 import { releasedPayloads, settlePayloads } from '@skep/orchestrator/control/retained-objects';
-import { completeRelease } from '@skep/orchestrator/control/stacks/stack-prune';
-import { failureToRollBack, isCompletionDue } from '@skep/orchestrator/control/stacks/stack-releases';
+import { completeRelease, isSettlementDue } from '@skep/orchestrator/control/stacks/stack-prune';
+import { failureToRollBack } from '@skep/orchestrator/control/stacks/stack-releases';
 import type { Kind, ReadTx, StoreEvent, Subscription, WatchOptions } from '@skep/store';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';
@@ -15,6 +16,15 @@ import type { Requester } from './stack-ports.ts';
 const DEBOUNCE_MS = 50;
 const WATCHED: ReadonlySet<Kind> = new Set(['deployment', 'stack', 'service', 'secret', 'config']);
 
+/** What the release of a stack records about a separate update of a service. */
+function rolloutResultOf(service: Service | undefined): string | undefined {
+  if (service === undefined || service.pendingDelete === true) {
+    return undefined;
+  }
+  const rollback = isRollbackRollout(service) ? `rollback ${String(service.specVersion)}` : undefined;
+  return hasReleaseFailed(service) ? 'failed' : rollback;
+}
+
 export interface ReleasePorts<C extends Requester> extends ChangesState, ControllerPorts {
   readonly newId: () => string;
   watch(options: WatchOptions): Subscription;
@@ -24,8 +34,8 @@ export interface ReleasePorts<C extends Requester> extends ChangesState, Control
 }
 
 /**
- * Acts on the result of a release. A live revision of a stack becomes its last good one, and what only the previous
- * release needed is removed. A failed one is rolled back if its Compose file requests that.
+ * Stores the state of each stack's release, and acts on it. A good release promotes its scheduled jobs, and what only
+ * the previous one needed is removed. A failed one is rolled back if its Compose file requests that.
  */
 export class ReleaseController<C extends Requester> implements Controller {
   readonly #ports: ReleasePorts<C>;
@@ -60,7 +70,7 @@ export class ReleaseController<C extends Requester> implements Controller {
     const { due, failed, hasPayloads } = ports.view((tx) => {
       const stacks = this.#stacksToExamine(tx);
       return {
-        due: stacks.filter((stack) => isCompletionDue(tx, stack)),
+        due: stacks.filter((stack) => isSettlementDue(tx, stack)),
         failed: stacks.flatMap((stack) => {
           const deployment = failureToRollBack(tx, stack);
           return deployment === undefined ? [] : { stack, deployment };
@@ -86,6 +96,8 @@ export class ReleaseController<C extends Requester> implements Controller {
     this.#isDue ||= WATCHED.has(event.kind);
     if (event.kind === 'stack' || event.kind === 'deployment') {
       this.#stackNames?.add((event.new ?? event.old)?.name ?? '');
+    } else if (event.kind === 'service' && rolloutResultOf(event.old) !== rolloutResultOf(event.new)) {
+      this.#stackNames?.add((event.new ?? event.old)?.spec.labels?.[STACK_LABEL] ?? '');
     }
   }
 
@@ -114,7 +126,7 @@ export class ReleaseController<C extends Requester> implements Controller {
       }
       await ports.update(leaderContext(ports), (tx) => {
         const stack = tx.get('stack', id);
-        if (stack?.revision !== revision || stack.releases === undefined) {
+        if (stack?.revision !== revision) {
           return;
         }
         tx.update('stack', { ...stack, releases: { ...stack.releases, rollbackError: error.message } });

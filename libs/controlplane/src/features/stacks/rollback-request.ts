@@ -1,9 +1,14 @@
 import { SwarmError } from '@skep/kernel';
-import type { ServiceSpec } from '@skep/model';
+import type { ServiceSpec, StackRelease } from '@skep/model';
 import { quotaOfName } from '@skep/orchestrator/control/quota';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { withImage } from '@skep/orchestrator/control/service';
-import { isUnprovenRevision, stackRollbackTarget } from '@skep/orchestrator/control/stacks/stack-releases';
+import {
+  isRolledBack,
+  isUnprovenRevision,
+  observedRelease,
+  stackRollbackTarget,
+} from '@skep/orchestrator/control/stacks/stack-releases';
 import type { ReadTx } from '@skep/store';
 
 interface RevisionRequest {
@@ -24,17 +29,30 @@ export function resolveRevisionRequest(
     return {};
   }
   const stack = resolveStack(tx, name);
-  const revision = body.revision ?? stackRollbackTarget(stack);
+  const release = observedRelease(tx, stack);
+  const history = [release, ...stack.releases.history.slice(1)];
+  const revision =
+    body.revision ?? stackRollbackTarget({ ...stack, releases: { ...stack.releases, history } });
   if (revision === undefined) {
-    const remedy =
-      stack.revision === 1
-        ? ''
-        : ` that served and differs from the current one; select a revision from "swarm stack history ${name}" with --revision`;
-    throw new SwarmError('failed_precondition', `stack ${name} has no previous revision${remedy}`);
+    throw new SwarmError('failed_precondition', noTargetMessage(name, release));
   }
-  return revision === stack.revision || isUnprovenRevision(stack, revision)
+  const isRedeploy = body.rollback === undefined && revision === stack.revision;
+  return isRedeploy || (revision !== stack.revision && isUnprovenRevision(stack, revision))
     ? { revision, message: `redeploy of revision ${String(revision)}` }
     : { revision, toRevision: revision, message: `rollback to revision ${String(revision)}` };
+}
+
+function noTargetMessage(name: string, release: StackRelease): string {
+  const remedy = `select a revision from "swarm stack history ${name}" with --revision`;
+  if (release.revision === 1) {
+    return `stack ${name} has no previous revision`;
+  }
+  if (release.isRollback === true) {
+    return `stack ${name} was already rolled back; to go further back, ${remedy}`;
+  }
+  return release.state === 'good' && isRolledBack(release)
+    ? `a service of stack ${name} was already rolled back; to roll back the entire stack, ${remedy}`
+    : `stack ${name} has no previous revision that served and differs from the current one; ${remedy}`;
 }
 
 /** Keeps an automatic rollback from undoing a deploy that was made after the failure. */
@@ -51,7 +69,7 @@ export function servedSpecs(
   toRevision: number | undefined,
 ): ServiceSpec[] {
   const { registries, signingKeys } = quotaOfName(tx, name) ?? {};
-  const good = tx.byName('stack', name)?.releases?.good.find(({ revision }) => revision === toRevision);
+  const good = tx.byName('stack', name)?.releases.good.find(({ revision }) => revision === toRevision);
   const images = new Map(good?.services.map((each) => [each.name, each.image]));
   return ((registries ?? signingKeys) === undefined ? [] : services).flatMap((spec) => {
     const image = images.get(spec.name);

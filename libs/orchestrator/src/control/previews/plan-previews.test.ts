@@ -35,7 +35,16 @@ const request = (number: number, commit = 'aaaaaaa', isFork = false): PreviewHea
   pullRequest: { number, title: 'Fix', author: 'ann', url: '', isFork },
 });
 const addStack = (name: string, fields: object = {}): unknown =>
-  db.run((tx) => tx.create('stack', { id: name, name, revision: 1, deployedBy: 'ann', ...fields }));
+  db.run((tx) =>
+    tx.create('stack', {
+      id: name,
+      name,
+      revision: 1,
+      deployedBy: 'ann',
+      releases: { history: [], good: [] },
+      ...fields,
+    }),
+  );
 const configure = (changes: Partial<PreviewSettings>): void =>
   db.run((tx) => setPreviewSettings(tx, 'shop', { ...SETTINGS, ...changes }));
 

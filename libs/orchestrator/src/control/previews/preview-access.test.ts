@@ -36,6 +36,7 @@ beforeEach(() => {
       name: 'shop',
       revision: 1,
       deployedBy: 'ann',
+      releases: { history: [], good: [] },
       git: { ...git, previews: STORED },
     });
     tx.create('preview', {

@@ -16,7 +16,13 @@ beforeEach(() => {
   db.run((tx) => {
     createProject(tx, { name: 'team' });
     for (const name of ['shop', 'blog', 'team--shop']) {
-      tx.create('stack', { id: name, name, revision: 1, deployedBy: 'ann' });
+      tx.create('stack', {
+        id: name,
+        name,
+        revision: 1,
+        deployedBy: 'ann',
+        releases: { history: [], good: [] },
+      });
     }
   });
 });

@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import type { Service, Stack, StackDefinition, StackRestore } from '@skep/model';
+import type { Service, Stack, StackRelease, StackDefinition, StackRestore } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { keepRestrictions } from '../../routes/restrictions.ts';
@@ -130,14 +130,16 @@ function putRevision(
     message: `restore of ${backup}`,
   };
   const stack = putStack(tx, defined({ ...revision, source, variables, packed, failureAction }), env);
-  const others = (stack.copies ?? []).map((copy) => copy.revision).filter((each) => each !== stack.revision);
+  // A deploy of one of the other revisions must run its migrations.
+  const history = stack.releases.history.map((release) =>
+    defined<StackRelease>({ ...release, isUnproven: release.revision !== stack.revision || undefined }),
+  );
   return tx.update(
     'stack',
     defined<Stack>({
       ...stack,
       restoredFrom: backup,
-      // A deploy of one of the other revisions must run its migrations.
-      releases: { good: [], unproven: others },
+      releases: { history, good: [] },
       git: stack.git && { ...stack.git, error: { message: gitPauseMessage(name), sinceMs: tx.nowMs } },
     }),
   );

@@ -1,6 +1,13 @@
 // Reads a stack from the cluster state in a backup.
 import { defined } from '@skep/kernel';
-import { STACK_LABEL, type Secret, type Service, type ServiceSpec, type StackDefinition } from '@skep/model';
+import {
+  STACK_LABEL,
+  currentReleaseOf,
+  type Secret,
+  type Service,
+  type ServiceSpec,
+  type StackDefinition,
+} from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { runsOnce } from '../../tasks/good-revision.ts';
@@ -41,7 +48,7 @@ export function writingSpecOf(
 /** Volumes are saved after the state, so a release in progress can reach a service in between. */
 function hasCopyOfRelease(saved: ReadTx, spec: ServiceSpec, copies: readonly StackVolumeCopy[]): boolean {
   const stack = saved.byName('stack', spec.labels?.[STACK_LABEL] ?? '');
-  if (stack?.releases?.unproven.includes(stack.revision) !== true) {
+  if (stack === undefined || currentReleaseOf(stack).isUnproven !== true) {
     return false;
   }
   const written = new Set(

@@ -343,7 +343,8 @@ test.each([1, 2])('a backup during an update restores revision %i if that wrote 
     const { id } = tx.byName('service', 'shop_db')!;
     tx.patch('service', id, { lastGood: { spec, specVersion } });
     tx.tasksByService(id).forEach((task) => tx.remove('task', task.id));
-    tx.patch('stack', tx.byName('stack', 'shop')!.id, { releases: { good: [], unproven: [2] } });
+    const history = [{ revision: 2, state: 'candidate', specVersion, isUnproven: true } as const];
+    tx.patch('stack', tx.byName('stack', 'shop')!.id, { releases: { history, good: [] } });
   });
   const { restore } = shop.start({
     saved: shop.view,

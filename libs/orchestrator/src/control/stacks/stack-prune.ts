@@ -1,13 +1,22 @@
-import { defined } from '@skep/kernel';
-import type { Config, Network, Secret, Service } from '@skep/model';
+import { defined, isDeepEqual } from '@skep/kernel';
+import {
+  currentReleaseOf,
+  type Config,
+  type Network,
+  type Secret,
+  type Service,
+  type Stack,
+} from '@skep/model';
 import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
+import { isHeldJob } from '../../tasks/good-revision.ts';
 import { removeNetwork } from '../network.ts';
 import { liveTasksUsing, originalNameOf } from '../payload-versions.ts';
 import { removePayload } from '../payload.ts';
 import { isRetained } from '../retained-objects.ts';
 import { removeService } from '../service.ts';
-import { currentReleases, isCompletionDue } from './stack-releases.ts';
+import { promoteJob } from './released-revision.ts';
+import { observedRelease, settledReleases } from './stack-releases.ts';
 import type { StackChange } from './stack-service.ts';
 
 export function objectsOfStack(
@@ -76,23 +85,49 @@ const REMOVERS: Readonly<Record<StackChange['kind'], (tx: WriteTx, id: string) =
 /** A removal also writes the service's webhook and credentials, and all must fit into one Raft entry. */
 const REMOVALS_MAX = 16;
 
-/**
- * Makes a live revision the last good one, and removes the next services that it dropped. Call it while
- * {@link isCompletionDue}.
- */
+const PROMOTIONS_MAX = 100;
+
+const isGoodAndComplete = (stack: Stack): boolean =>
+  currentReleaseOf(stack).state === 'good' && stack.incompleteDeploy === undefined;
+
+/** Whether the stored state of the current release is outdated, or a good release has yet to take full effect. */
+export function isSettlementDue(tx: ReadTx, stack: Stack): boolean {
+  const { name, revision, releases } = stack;
+  const { services } = objectsOfStack(tx, name);
+  const isUnfinished =
+    releases.good[0]?.revision !== revision || releases.deferredIds !== undefined || services.some(isHeldJob);
+  return (
+    !isDeepEqual(observedRelease(tx, stack), currentReleaseOf(stack)) ||
+    (isGoodAndComplete(stack) && isUnfinished)
+  );
+}
+
+/** Stores the state of the current release, and promotes the next scheduled jobs of a good one. Returns the stack. */
+export function settleRelease(tx: WriteTx, stack: Stack): Stack {
+  const releases = settledReleases(tx, stack);
+  const settled = isDeepEqual(releases, stack.releases)
+    ? stack
+    : tx.update('stack', { ...stack, releases, deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs });
+  if (isGoodAndComplete(settled)) {
+    const jobs = objectsOfStack(tx, stack.name).services.filter(isHeldJob);
+    jobs.slice(0, PROMOTIONS_MAX).forEach((job) => promoteJob(tx, job));
+  }
+  return settled;
+}
+
+/** Settles the current release, and removes the next services that a good one dropped. Call it while {@link isSettlementDue}. */
 export function completeRelease(tx: WriteTx, stackId: string): StackChange[] {
-  const stack = tx.get('stack', stackId);
-  const releases = stack !== undefined && isCompletionDue(tx, stack) ? currentReleases(tx, stack) : undefined;
-  if (stack === undefined || releases === undefined) {
+  const stored = tx.get('stack', stackId);
+  const stack = stored !== undefined && isSettlementDue(tx, stored) ? settleRelease(tx, stored) : undefined;
+  const deferredIds = stack?.releases.deferredIds;
+  if (stack === undefined || deferredIds === undefined || !isGoodAndComplete(stack)) {
     return [];
   }
-  const services = objectsOfStack(tx, stack.name).services.filter(
-    ({ id }) => releases.deferredIds?.includes(id) === true,
-  );
+  const services = objectsOfStack(tx, stack.name).services.filter(({ id }) => deferredIds.includes(id));
   const rest = services.slice(REMOVALS_MAX).map(({ id }) => id);
   tx.update('stack', {
     ...stack,
-    releases: defined({ ...releases, deferredIds: rest.length === 0 ? undefined : rest }),
+    releases: defined({ ...stack.releases, deferredIds: rest.length === 0 ? undefined : rest }),
   });
   return services.slice(0, REMOVALS_MAX).map(({ id }) => removalOf(removeService(tx, id)));
 }

@@ -1,12 +1,16 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
   FILE_DIGEST_LABEL,
+  currentReleaseOf,
+  isRollbackRollout,
   type Deployment,
   type GoodStackRevision,
   type QuotaUsage,
   type Service,
   type ServiceSpec,
   type Stack,
+  type StackRelease,
+  type StackReleaseState,
   type StackReleases,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
@@ -14,7 +18,7 @@ import type { ReadTx } from '@skep/store';
 import { quotaOfName } from '../../quota/project-nodes.ts';
 import { NO_USAGE, UsageMeter, limitsUsage, maxUsage } from '../../quota/usage.ts';
 import { autoscalePolicyOf } from '../../tasks/autoscale-policy.ts';
-import { runsOnce } from '../../tasks/good-revision.ts';
+import { hasReleaseFailed, runsOnce } from '../../tasks/good-revision.ts';
 import { imageDigestOf } from '../../tasks/image-digests.ts';
 import { volumeSourcesOf } from '../../volumes/needed-volumes.ts';
 import { deploymentOfRevision, failedDeploymentOf } from '../deployments/find.ts';
@@ -22,21 +26,32 @@ import { objectIdsOf } from '../retained-objects.ts';
 
 /** The good revision that runs, and the one that a rollback from it restores. */
 const GOOD_MAX = 2;
-const UNPROVEN_MAX = 100;
+const HISTORY_MAX = 100;
 
-/** Returns the revision that a rollback restores by default: the newest other one that served. */
-export function stackRollbackTarget({ revision, releases }: Stack): number | undefined {
-  if (releases === undefined) {
-    return revision > 1 ? revision - 1 : undefined;
+/** Whether a stack or one of its services has been rolled back since its last deploy. */
+export const isRolledBack = ({ isRollback, hasRolledBackService }: StackRelease): boolean =>
+  isRollback === true || hasRolledBackService === true;
+
+/**
+ * Returns the revision that a rollback restores by default: the last good one while something has failed, and otherwise
+ * the good one before the current one. After a rollback there is none, so that a second command goes no further back.
+ */
+export function stackRollbackTarget(stack: Pick<Stack, 'revision' | 'releases'>): number | undefined {
+  const release = currentReleaseOf(stack);
+  if (release.state === 'good' && release.hasFailedUpdate === true) {
+    return release.revision;
   }
-  return releases.good.find((good) => good.revision !== revision)?.revision;
+  const isComplete = release.state === 'good' || (release.isRollback === true && release.state !== 'failed');
+  return isComplete && isRolledBack(release)
+    ? undefined
+    : stack.releases.good.find(({ revision }) => revision !== stack.revision)?.revision;
 }
 
 /** Whether the entire stack rolls back if the deployment of its current revision fails. */
 export function rollsBackOnFailure({ failureAction, releases, incompleteDeploy }: Stack): boolean {
   return (
     failureAction === 'rollback' &&
-    releases?.good[0] !== undefined &&
+    releases.good.length > 0 &&
     releases.rollbackError === undefined &&
     incompleteDeploy === undefined
   );
@@ -44,91 +59,106 @@ export function rollsBackOnFailure({ failureAction, releases, incompleteDeploy }
 
 /** Returns the failed deployment of a stack that must roll back now. A rollback is never rolled back. */
 export function failureToRollBack(tx: ReadTx, stack: Stack): Deployment | undefined {
-  if (!rollsBackOnFailure(stack)) {
-    return undefined;
-  }
-  const deployment = failedDeploymentOf(tx, stack);
-  return deployment?.trigger === 'rollback' ? undefined : deployment;
+  const { state, isRollback } = currentReleaseOf(stack);
+  const isDue = state === 'failed' && isRollback !== true && rollsBackOnFailure(stack);
+  return isDue ? failedDeploymentOf(tx, stack) : undefined;
 }
 
 function servicesOf(tx: ReadTx, { name, releases }: Stack): Service[] {
   return tx
     .find('service', 'stack', name)
-    .filter(({ id, pendingDelete }) => pendingDelete !== true && releases?.deferredIds?.includes(id) !== true)
+    .filter(({ id, pendingDelete }) => pendingDelete !== true && releases.deferredIds?.includes(id) !== true)
     .sort((a, b) => (a.spec.name < b.spec.name ? -1 : 1));
 }
 
-/** Whether the current revision has served. Without a record of releases, its services decide. */
-function hasServed(tx: ReadTx, stack: Stack): boolean {
-  if (stack.incompleteDeploy !== undefined) {
-    return false;
+/** Returns the state that the deployment record gives the current release. A good release stays good. */
+export function releaseStateOf(tx: ReadTx, stack: Stack): StackReleaseState {
+  const { state } = currentReleaseOf(stack);
+  const deployment =
+    state === 'good' || stack.incompleteDeploy !== undefined ? undefined : deploymentOfRevision(tx, stack);
+  if (deployment === undefined) {
+    return state;
   }
-  if (stack.releases !== undefined) {
-    return (
-      stack.releases.good[0]?.revision === stack.revision ||
-      deploymentOfRevision(tx, stack)?.liveAtMs !== undefined
-    );
+  if (deployment.liveAtMs !== undefined) {
+    return 'good';
   }
-  return servicesOf(tx, stack).every(
-    ({ waitingFor, updateStatus }) =>
-      waitingFor === undefined && (updateStatus?.state ?? 'completed') === 'completed',
-  );
+  return failedDeploymentOf(tx, stack) === undefined ? 'candidate' : 'failed';
+}
+
+/** Returns the current release as it is now. The stored one follows with the next pass of the release controller. */
+export function observedRelease(tx: ReadTx, stack: Stack): StackRelease {
+  const release = currentReleaseOf(stack);
+  const updated = servicesOf(tx, stack).filter(({ specVersion }) => specVersion > release.specVersion);
+  return defined<StackRelease>({
+    ...release,
+    state: releaseStateOf(tx, stack),
+    hasRolledBackService: release.hasRolledBackService ?? (updated.some(isRollbackRollout) || undefined),
+    hasFailedUpdate: updated.some(hasReleaseFailed) || undefined,
+  });
 }
 
 /**
- * Returns the releases of a stack, with its current revision as the last good one if it has served. A deploy calls this
- * again before its changes, so that a rollback restores the images that ran last.
+ * Returns the releases of a stack with the observed state of the current one. This is the only function that changes a
+ * state. A deploy calls it again before its changes, so that a rollback restores the images that ran last.
  */
-export function currentReleases(tx: ReadTx, stack: Stack): StackReleases {
-  const releases = stack.releases ?? { good: [], unproven: [] };
-  if (!hasServed(tx, stack)) {
-    return releases;
+export function settledReleases(tx: ReadTx, stack: Stack): StackReleases {
+  const { releases } = stack;
+  const release = observedRelease(tx, stack);
+  const earlier = releases.history.slice(1);
+  if (release.state !== 'good' || stack.incompleteDeploy !== undefined) {
+    return { ...releases, history: [release, ...earlier] };
   }
   const current = describeRevision(tx, stack);
   const contentOf = (good: GoodStackRevision): object => ({
     ...good,
     revision: 0,
-    services: good.services.map(({ usage: _usage, ...service }) => service),
+    services: good.services.map(({ usage: _usage, specVersion: _version, ...service }) => service),
   });
   const isSame = (other: GoodStackRevision): boolean =>
     other.revision === current.revision || isDeepEqual(contentOf(other), contentOf(current));
-  const isNewRelease = releases.unproven.includes(stack.revision) && !releases.good.some(isSame);
+  // The migrations of a new release include those of the releases that failed before it.
+  const isNew = release.isUnproven === true && !releases.good.some(isSame);
+  const proven = ({ isUnproven: _unproven, ...rest }: StackRelease): StackRelease => rest;
   return {
     ...releases,
+    history: [proven(release), ...(isNew ? earlier.map(proven) : earlier)],
     good: [current, ...releases.good.filter((other) => !isSame(other))].slice(0, GOOD_MAX),
-    unproven: isNewRelease ? [] : releases.unproven.filter((revision) => revision !== stack.revision),
   };
 }
 
-/** Whether the current revision is live, and has yet to become the last good one or to make its deferred removals. */
-export function isCompletionDue(tx: ReadTx, stack: Stack): boolean {
-  const { releases, revision } = stack;
-  return (
-    releases !== undefined &&
-    (releases.good[0]?.revision !== revision || releases.deferredIds !== undefined) &&
-    hasServed(tx, stack)
-  );
-}
-
 /** Whether a revision is newer than the last good release, and never served. Deploying it is a retry, not a rollback. */
-export function isUnprovenRevision({ releases }: Stack, revision: number): boolean {
-  return releases !== undefined && releases.good.length > 0 && releases.unproven.includes(revision);
+export function isUnprovenRevision({ releases: { good, history } }: Stack, revision: number): boolean {
+  return good.length > 0 && history.some((each) => each.revision === revision && each.isUnproven === true);
 }
 
-/** Returns the releases of a stack after a deploy. */
+interface NextRelease {
+  readonly name: string;
+  readonly revision: number;
+  readonly toRevision?: number | undefined;
+  readonly commitId?: string | undefined;
+  readonly deferredIds?: readonly string[];
+}
+
+/** Returns the releases of a stack after a deploy, which adds a candidate. */
 export function nextReleases(
+  tx: ReadTx,
   before: StackReleases | undefined,
-  next: {
-    readonly revision: number;
-    readonly toRevision?: number | undefined;
-    readonly deferredIds?: readonly string[];
-  },
+  next: NextRelease,
 ): StackReleases {
-  const { good = [], unproven = [] } = before ?? {};
-  const { deferredIds = [] } = next;
+  const { good = [], history = [] } = before ?? {};
+  const { name, revision, toRevision, deferredIds = [] } = next;
+  const release = defined<StackRelease>({
+    revision,
+    state: 'candidate',
+    specVersion: Math.max(0, ...tx.find('service', 'stack', name).map(({ specVersion }) => specVersion)),
+    commitId: next.commitId ?? history.find((each) => each.revision === toRevision)?.commitId,
+    ...(toRevision === undefined ? { isUnproven: true } : { isRollback: true }),
+  });
+  const isKept = (each: StackRelease, index: number): boolean =>
+    index < HISTORY_MAX || good.some((one) => one.revision === each.revision);
   return {
+    history: [release, ...history].filter(isKept),
     good,
-    unproven: next.toRevision !== undefined ? unproven : [...unproven, next.revision].slice(-UNPROVEN_MAX),
     ...(deferredIds.length === 0 ? {} : { deferredIds: [...deferredIds] }),
   };
 }
@@ -149,7 +179,7 @@ function reservationsOf(
   const usage = new UsageMeter(tx, quota).byService(
     served.map(({ service, spec }) => ({ id: service.id, spec })),
   );
-  const earlier = new Map(releases?.good[0]?.services.map((each) => [each.name, each]));
+  const earlier = new Map(releases.good[0]?.services.map((each) => [each.name, each]));
   return (spec) => {
     const before = earlier.get(spec.name);
     const floor = before?.fileDigest === spec.labels?.[FILE_DIGEST_LABEL] ? before?.usage : undefined;
@@ -160,20 +190,21 @@ function reservationsOf(
 }
 
 function describeRevision(tx: ReadTx, stack: Stack): GoodStackRevision {
-  const isKnown = stack.releases?.good[0]?.revision === stack.revision;
+  const isKnown = stack.releases.good[0]?.revision === stack.revision;
   // Once the revision is good, an update in progress is a later change that has not proved itself.
   const served = servicesOf(tx, stack).map((service) => ({
     service,
-    spec: ((isKnown ? service.lastGood : undefined) ?? service).spec,
+    ...((isKnown && service.schedule === undefined ? service.lastGood : undefined) ?? service),
   }));
   const { payloads = {} } = stack.copies?.find(({ revision }) => revision === stack.revision) ?? {};
   const usageOf = reservationsOf(tx, stack, served);
   const unique = (values: string[]): string[] => [...new Set(values)].sort();
   return {
     revision: stack.revision,
-    services: served.map(({ service, spec }) =>
+    services: served.map(({ service, spec, specVersion }) =>
       defined({
         name: spec.name,
+        specVersion,
         fileDigest: spec.labels?.[FILE_DIGEST_LABEL],
         image: spec.task.container.image,
         digest: imageDigestOf(service, spec),

@@ -15,7 +15,7 @@ import type { WriteTx } from '@skep/store';
 import { withDefaultLimits } from '../../quota/default-limits.ts';
 import { declareRestrictions, inheritRestrictions, keepRestrictions } from '../../routes/restrictions.ts';
 import { withAutoscaledReplicas } from '../../tasks/autoscale-policy.ts';
-import { runsOnce } from '../../tasks/good-revision.ts';
+import { fallbackOf, runsOnce } from '../../tasks/good-revision.ts';
 import { restoreImageDigest } from '../../tasks/image-digests.ts';
 import { withTargetReplicas } from '../../tasks/sidecars.ts';
 import { isMigration, runStateOf, skipRun, waitsForCompletion } from '../../tasks/skipped-run.ts';
@@ -156,8 +156,13 @@ function applyDefinition(
   const isUnchanged = isFromFile(existing.spec, spec) && !isReset;
   // A newer digest from a registry is drift, which a rollback keeps too.
   const build = resolved === imageOf(spec) ? resolved : image;
+  // A rollback ends a separate update that is not good, which a deploy would retry.
+  const { spec: drifted } = (rollback && fallbackOf(existing)) ?? existing;
   const target = isUnchanged
-    ? withNewPayloads(withNewBuild(existing.spec, spec, build), replaced)
+    ? withNewPayloads(
+        withNewBuild(isFromFile(drifted, spec) ? drifted : existing.spec, spec, build),
+        replaced,
+      )
     : withKept(fromFile);
   return {
     kind: 'service',

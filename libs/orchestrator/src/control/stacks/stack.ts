@@ -1,4 +1,4 @@
-import { SwarmError, defined, isDeepEqual, runSteps } from '@skep/kernel';
+import { SwarmError, defined, runSteps } from '@skep/kernel';
 import {
   STACK_LABEL,
   isEncryptedNetwork,
@@ -30,8 +30,8 @@ import { displacedServices, servicesToDefer } from './deferred-removal.ts';
 import { copiesOf } from './stack-copies.ts';
 import { gitOfRevision } from './stack-git.ts';
 import { deployPayload, deploySecret, withoutExistingData, type StackPayload } from './stack-payloads.ts';
-import { objectsOfStack, prune, removalOf } from './stack-prune.ts';
-import { currentReleases, nextReleases } from './stack-releases.ts';
+import { objectsOfStack, prune, removalOf, settleRelease } from './stack-prune.ts';
+import { nextReleases } from './stack-releases.ts';
 import { secretsKeptWithData } from './stack-secrets.ts';
 import {
   deployService,
@@ -149,7 +149,10 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     return change;
   };
   const rollback = rollbackOf(tx, input);
-  saveReleases(tx, input.name, (stack) => currentReleases(tx, stack));
+  const stored = tx.byName('stack', input.name);
+  if (stored !== undefined) {
+    settleRelease(tx, stored);
+  }
   noteRollback(tx, input);
   const before = new Map(objectsOfStack(tx, input.name).services.map((service) => [service.id, service]));
   for (const spec of input.networks) {
@@ -198,17 +201,6 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
   assertAccessEntries(accessEntries, countAccessEntries(tx));
 }
 
-function saveReleases(tx: WriteTx, name: string, releasesOf: (stack: Stack) => Stack['releases']): void {
-  const stack = tx.byName('stack', name);
-  const releases = stack && releasesOf(stack);
-  if (stack !== undefined && !isDeepEqual(releases, stack.releases)) {
-    tx.update(
-      'stack',
-      defined({ ...stack, releases, deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs }),
-    );
-  }
-}
-
 /** The quota applies to a rollback, unless it restores the revision that is reserved for an unproven release. */
 function noteRollback(tx: WriteTx, { name, toRevision, isReset }: DeployStackInput): void {
   const stack = tx.byName('stack', name);
@@ -221,7 +213,7 @@ function noteRollback(tx: WriteTx, { name, toRevision, isReset }: DeployStackInp
 }
 
 function rollbackOf(tx: ReadTx, { name, toRevision, services }: DeployStackInput): StackRollback | undefined {
-  const good = tx.byName('stack', name)?.releases?.good.find(({ revision }) => revision === toRevision);
+  const good = tx.byName('stack', name)?.releases.good.find(({ revision }) => revision === toRevision);
   return toRevision === undefined
     ? undefined
     : { specs: services, served: new Map(good?.services.map((each) => [each.name, each])) };
@@ -320,8 +312,12 @@ export type PutStackInput = Pick<
 export function putStack(tx: WriteTx, input: PutStackInput, env: ControlEnv): Stack {
   const existing = tx.byName('stack', input.name);
   const revision = (existing?.revision ?? 0) + 1;
-  const copies = copiesOf(existing, { ...input, revision }, existing?.releases?.good);
-  const releases = nextReleases(existing?.releases, { ...input, revision });
+  const copies = copiesOf(existing, { ...input, revision }, existing?.releases.good);
+  const releases = nextReleases(tx, existing?.releases, {
+    ...input,
+    revision,
+    commitId: input.git?.commit.id,
+  });
   const content = {
     name: input.name,
     revision,
@@ -366,6 +362,11 @@ export function removeStack(
 
 /** Removes the next `limit` objects of a stack, services first, and returns them. The stack itself stays. */
 export function removeStackBatch(tx: WriteTx, name: string, limit: number): StackChange[] {
-  saveReleases(tx, name, () => undefined);
+  const stack = tx.byName('stack', name);
+  // Good revisions hold their objects, and an incomplete stack gets no new one.
+  if (stack !== undefined && stack.releases.history.length > 0) {
+    const incompleteDeploy = stack.incompleteDeploy ?? { replaced: [] };
+    tx.update('stack', { ...stack, releases: { history: [], good: [] }, incompleteDeploy });
+  }
   return takeChanges(prune(tx, name, secretsKeptWithData(tx, name), true), limit);
 }

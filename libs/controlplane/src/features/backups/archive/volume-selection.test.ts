@@ -117,7 +117,11 @@ function withStack(): ArchiveFixture {
     lastGood: { spec: spec('old'), specVersion: 1 },
   });
   const good = [{ revision: 4, services: [{ name: 'app', fileDigest: 'old' }] }];
-  fixture.put('stack', { id: 'shop', revision: 5, releases: { good, unproven: [5] } });
+  fixture.put('stack', {
+    id: 'shop',
+    revision: 5,
+    releases: { good, history: [{ revision: 5, state: 'candidate', specVersion: 0, isUnproven: true }] },
+  });
   bind(fixture, '/srv/data');
   bind(fixture, 'db');
   return fixture;

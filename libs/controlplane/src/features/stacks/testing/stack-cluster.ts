@@ -105,3 +105,12 @@ export class StackCluster extends MiniCluster {
     return this.view.list('task').filter(({ status }) => status.state === 'running');
   }
 }
+
+/** Returns a cluster that has deployed these Compose files, one after the other. */
+export async function deployed(...files: object[]): Promise<StackCluster> {
+  const cluster = new StackCluster();
+  for (const file of files) {
+    await cluster.deploy(file);
+  }
+  return cluster;
+}
