@@ -61,3 +61,35 @@ test('a scheduled job runs with its volume, stays suspended after a deploy and r
   await swarmOk('schedule', 'resume', 'cron_count');
   expect((await fixture.swarm('h1', 'why', 'cron_count')).stdout).toMatch(/Run \d+ of cron_count failed/);
 });
+
+test('jobs and one-off tasks stay on the good release after a failed migration', async ({
+  onTestFinished,
+}) => {
+  onTestFinished(async () => {
+    await fixture.swarm('h1', 'stack', 'rm', 'unit');
+  });
+  const release = async (version: string): Promise<number> => {
+    const app = { image: fixture.image, stop_signal: 'SIGKILL', environment: { V: version } };
+    const job = {
+      ...app,
+      command: ['sh', '-c', 'echo "release $$V"'],
+      deploy: { mode: 'replicated-job', labels: { 'skep.schedule': 'manual' } },
+    };
+    const web = { ...app, command: 'sleep 3000', pre_start: [{ command: `test ${version} = 1` }] };
+    const file = join(fixture.lab.paths.root, 'unit.yaml');
+    writeFileSync(
+      file,
+      JSON.stringify({ services: { web, plain: job, dependent: { ...job, depends_on: ['web'] } } }),
+    );
+    return (await fixture.swarm('h1', 'stack', 'deploy', '-c', file, 'unit')).exitCode;
+  };
+  expect([await release('1'), await release('2')]).toEqual([0, 6]);
+  for (const job of ['unit_plain', 'unit_dependent']) {
+    await swarmOk('schedule', 'run', job);
+    expect((await swarmOk('schedule', 'logs', '--raw', job)).trim()).toBe('release 1');
+  }
+  expect((await swarmOk('run', 'unit_web', 'printenv', 'V')).trim()).toBe('1');
+  await swarmOk('stack', 'rollback', 'unit');
+  const again = await fixture.swarm('h1', 'stack', 'rollback', 'unit');
+  expect(again.stderr).toContain('stack unit was already rolled back');
+});

@@ -348,15 +348,8 @@ export {
   retainedRevisions,
   rollbackTarget,
 } from './service-revisions.ts';
-export {
-  Stack,
-  StackReleaseState,
-  StackSnapshot,
-  currentReleaseOf,
-  type GoodStackRevision,
-  type StackRelease,
-  type StackReleases,
-} from './stack.ts';
+export { Stack, StackReleaseState, StackSnapshot, currentReleaseOf } from './stack.ts';
+export type { GoodStackRevision, StackRelease, StackReleases } from './stack.ts';
 export { GitCommit, StackGit, StackGitBuild, StackGitOwner } from './stack-git.ts';
 export { START_AFTER_LABEL, formatStartAfter, startAfterOf, type StartAfter } from './start-order.ts';
 export { stopSettingsOf, withStopSettings } from './stop-settings.ts';

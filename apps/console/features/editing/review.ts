@@ -43,6 +43,7 @@ export interface ReviewRequest {
   readonly canReadFile: boolean;
 }
 
+const isScaling = ({ path }: { readonly path: string }): boolean => path === 'mode.replicas';
 const hasSpecChange = ({ service, after }: ServiceEdit): boolean => !isDeepEqual(service.spec, after);
 const changesOf = (edits: readonly ServiceEdit[]) =>
   edits.filter(hasSpecChange).map(({ service, after }) => ({ before: service.spec, after }));
@@ -90,6 +91,14 @@ export async function prepareReview(request: ReviewRequest, signal: AbortSignal)
     return direct({ obstacle: 'missingFiles' });
   }
   const secrets = edits.flatMap((each) => each.secrets);
+  // A changed definition replaces the replica count, so a manual scaling goes into the file.
+  const withScaling = (each: ServiceEdit): ServiceEdit => {
+    const { id, spec } = each.service;
+    const { after: replicas } =
+      current.actions.find((action) => action.id === id)?.drift?.find(isScaling) ?? {};
+    const mode = { type: 'replicated', replicas: Number(replicas) } as const;
+    return replicas === undefined ? each : { ...each, service: { ...each.service, spec: { ...spec, mode } } };
+  };
   let unmatched: readonly string[];
   try {
     ({ unmatched } = edit(edits, secrets));
@@ -97,7 +106,7 @@ export async function prepareReview(request: ReviewRequest, signal: AbortSignal)
     return direct({ obstacle: 'layout' });
   }
   const inFile = edits.filter((each) => hasSpecChange(each) && !unmatched.includes(each.after.name));
-  const { source, variables, externalSecrets } = edit(inFile, secrets);
+  const { source, variables, externalSecrets } = edit(inFile.map(withScaling), secrets);
   const rotations = new Map(secrets.filter(([secret]) => externalSecrets.includes(secret)));
   const updates = edits.filter(
     (each) =>
@@ -106,7 +115,7 @@ export async function prepareReview(request: ReviewRequest, signal: AbortSignal)
   );
   const file = {
     ...edit(
-      inFile,
+      inFile.map(withScaling),
       secrets.map(([secret]) => [secret, UNCHANGED]),
     ),
     before,
@@ -136,7 +145,7 @@ export async function prepareReview(request: ReviewRequest, signal: AbortSignal)
     .map((each) => planUpdate(each, signal));
   const warnings = plan.warnings.filter(({ code }) => code !== 'secret_exists');
   const reverted = current.actions.filter(
-    ({ id, drift = [] }) => drift.length > 0 && inFile.some(({ service }) => service.id === id),
+    ({ id, drift = [] }) => !drift.every(isScaling) && inFile.some(({ service }) => service.id === id),
   );
   const revision = { stack: name, body: { ...body, planId: plan.planId } };
   return withPlan(

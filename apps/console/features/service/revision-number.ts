@@ -3,16 +3,16 @@ import type { ServiceSummary } from '@skep/reasons';
 
 import type { ServiceRow } from '../../live/rows.ts';
 
-/** Returns a revision's display number. Without `number`, that is its ID. */
-export function revisionNumber({ number, revision }: ServiceRevisionView): number {
-  return number ?? revision;
+/** Returns a revision's display number: that of its stack, its own, or else its ID. */
+export function revisionNumber({ release, number, revision }: ServiceRevisionView): number | string {
+  return release ?? number ?? revision;
 }
 
 /** Returns the display number of the revision that created tasks. It is undefined if they differ or it is unknown. */
 export function revisionOfTasks(
   specVersions: readonly number[],
   revisions: readonly ServiceRevisionView[],
-): number | undefined {
+): number | string | undefined {
   const found = revisions.find(({ revision }) => revision === specVersions[0]);
   return found === undefined || new Set(specVersions).size > 1 ? undefined : revisionNumber(found);
 }

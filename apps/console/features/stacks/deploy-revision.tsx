@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Plan } from '@skep/contract';
+import type { BodyOf, Plan } from '@skep/contract';
 
 import { call, useSyncedCall } from '../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
@@ -19,19 +19,31 @@ interface DeployRevisionProps {
   readonly revision: number;
   /** The deployed revision. Deploying it again reverts drift. */
   readonly current: number;
+  /** With the current revision: undoes the failed update of a service, and keeps other drift. */
+  readonly isRollback?: boolean;
   readonly onClose: () => void;
 }
 
 /** Dialog that previews and deploys a stack revision. */
-export function DeployRevision({ name, revision, current, onClose }: DeployRevisionProps) {
+export function DeployRevision({
+  name,
+  revision,
+  current,
+  isRollback = false,
+  onClose,
+}: DeployRevisionProps) {
   const t = useTranslations('revisions');
   const p = useTranslations('plan');
   const syncedCall = useSyncedCall();
-  const isRedeploy = revision === current;
+  const isRedeploy = revision === current && !isRollback;
+  const isUndo = revision === current && isRollback;
   const [isReset, setReset] = useState(isRedeploy);
   const [message, setMessage] = useState('');
   const isFromGit = useRows('stacks').find((stack) => stack.name === name)?.git !== undefined;
-  const target = { revision, ...(isReset ? { reset: true } : {}) };
+  const target = {
+    ...(isUndo ? { rollback: true as const } : { revision }),
+    ...(isReset ? { reset: true } : {}),
+  };
   const plan = useQuery<Plan>(JSON.stringify([name, target, current]), (signal) =>
     call('planStack', { params: { stack: name }, body: target, signal }),
   );
@@ -62,7 +74,7 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
         planned === undefined ? pendingReason : planned.blockers.length > 0 ? t('planFailed') : undefined
       }
       action={{ ...action, error: plan.error ?? action.error }}
-      command={`swarm stack rollback --revision ${String(revision)}${isReset ? ' --reset' : ''} ${name}`}
+      command={commandOf(name, target)}
       onClose={onClose}
     >
       {isFromGit ? <Banner tone="warn">{t('syncsFromGit')}</Banner> : null}
@@ -84,4 +96,9 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
       />
     </ActionDialog>
   );
+}
+
+function commandOf(name: string, { revision, reset }: BodyOf<'planStack'>): string {
+  const selection = revision === undefined ? '' : ` --revision ${String(revision)}`;
+  return `swarm stack rollback${selection}${reset === true ? ' --reset' : ''} ${name}`;
 }

@@ -27,6 +27,7 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useGitSync } from './git/use-git-sync.ts';
 import type { StackMove } from './move/use-stack-move.ts';
+import { usePromotion } from './use-promotion.tsx';
 import type { StackSummary } from './use-stacks.ts';
 
 const MoveDialog = lazyDialog(async () => (await import('./move/move-dialog.tsx')).MoveDialog);
@@ -37,10 +38,11 @@ interface StackActionsProps {
   readonly move: StackMove;
 }
 
-const hasFailed = ({ stack, deployment }: StackSummary): boolean =>
-  deployment?.kind === 'stack' && deployment.state === 'failed' && deployment.revision === stack?.revision;
+/** Whether the release has failed, or the separate update of a service. */
+const hasFailed = ({ stack }: StackSummary): boolean =>
+  stack !== undefined && (stack.releaseState === 'failed' || stack.rollbackRevision === stack.revision);
 
-/** The actions of a stack. The primary one starts a stopped stack, rolls back a failed deployment, or deploys again. */
+/** The actions of a stack. The primary one starts a stopped stack, rolls back a failed release, promotes a waiting one, or deploys again. */
 export function StackActions({ summary, move }: StackActionsProps) {
   const { name, stack, services } = summary;
   const t = useTranslations('stacks');
@@ -73,6 +75,7 @@ export function StackActions({ summary, move }: StackActionsProps) {
       await syncedCall('unquarantineStack', { params });
     },
   }));
+  const promotion = usePromotion(summary);
   const removal = useConfirmation(() => ({
     title: t('removeTitle', { name }),
     text: t('removeText', { count: services.length }),
@@ -124,8 +127,13 @@ export function StackActions({ summary, move }: StackActionsProps) {
       <InlineProblem error={sync.error} />
       <PageActions
         label={all('services.actionsOf', { name })}
-        primary={verb === 'start' ? toggle : ((hasFailed(summary) ? rollback : undefined) ?? syncNow ?? edit)}
+        primary={
+          verb === 'start'
+            ? toggle
+            : ((hasFailed(summary) ? rollback : undefined) ?? promotion.entry ?? syncNow ?? edit)
+        }
         entries={[
+          promotion.entry,
           syncNow,
           edit,
           rollback,
@@ -143,6 +151,7 @@ export function StackActions({ summary, move }: StackActionsProps) {
       />
       {stopping.dialog}
       {lifting.dialog}
+      {promotion.dialog}
       {removal.dialog}
       {isMoving ? (
         <MoveDialog stack={name} onStarted={move.onChanged} onClose={() => setMoving(false)} />
@@ -152,6 +161,7 @@ export function StackActions({ summary, move }: StackActionsProps) {
           name={name}
           revision={target}
           current={stack.revision}
+          isRollback
           onClose={() => setTarget(undefined)}
         />
       )}

@@ -28,7 +28,7 @@ export function StackDeployments({ name, stack }: StackDeploymentsProps) {
   const { revision: current, rollbackRevision, rollbackError } = stack ?? {};
   const targetOf = ({ kind, state, revision = Infinity, liveAtMs }: DeploymentView): number | undefined => {
     if (kind !== 'stack' || current === undefined) {
-      return undefined;
+      return state === 'failed' && rollbackRevision === current ? current : undefined;
     }
     if (revision === current) {
       return state === 'failed' || state === 'rolledBack' ? (rollbackRevision ?? undefined) : undefined;
@@ -64,6 +64,7 @@ export function StackDeployments({ name, stack }: StackDeploymentsProps) {
           name={name}
           revision={target}
           current={current}
+          isRollback
           onClose={() => setTarget(undefined)}
         />
       )}

@@ -1,6 +1,7 @@
 'use client';
 
 import { principalName } from '@skep/reasons';
+import clsx from 'clsx';
 import { ChevronRight, History } from 'lucide-react';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
@@ -55,6 +56,7 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
         name={name}
         revision={rollbackTarget}
         current={current}
+        isRollback
         onClose={() => {
           setRollbackTarget(undefined);
         }}
@@ -86,6 +88,8 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
             revision={revision}
             current={current}
             isLastGood={revision.revision === target && stack?.lastGoodRevision !== undefined}
+            isLive={revision.revision === stack?.lastGoodRevision}
+            hasFailed={stack?.failedRevisions?.includes(revision.revision) === true}
             isOpen={opened === String(revision.revision)}
             onOpen={(isOpen) => {
               setOpened(isOpen ? String(revision.revision) : '');
@@ -172,6 +176,8 @@ interface RevisionLineProps {
   readonly revision: StackRevisionView;
   readonly current: number;
   readonly isLastGood: boolean;
+  readonly isLive: boolean;
+  readonly hasFailed: boolean;
   readonly isOpen: boolean;
   readonly onOpen: (isOpen: boolean) => void;
   readonly onRollback: () => void;
@@ -181,6 +187,8 @@ function RevisionLine({
   revision: view,
   current,
   isLastGood,
+  isLive,
+  hasFailed,
   isOpen,
   onOpen,
   onRollback,
@@ -198,6 +206,7 @@ function RevisionLine({
           <p>
             {t('by', { name: principalName(deployedBy) })} · <RelTime atMs={deployedAtMs} />
             {isLastGood ? <span className="text-ok"> · {t('lastGood')}</span> : null}
+            {hasFailed ? <span className="text-bad"> · {t('releaseFailed')}</span> : null}
           </p>
           {message === undefined ? null : <p className="break-words text-muted">{message}</p>}
         </div>
@@ -221,8 +230,8 @@ function RevisionLine({
             {t(isCurrent ? 'text' : 'changes')}
           </Button>
           {isCurrent ? (
-            <span className="inline-flex items-center gap-1.5 px-1 text-ok">
-              <StateGlyph glyph="running" family="ok" />
+            <span className={clsx('inline-flex items-center gap-1.5 px-1', isLive && 'text-ok')}>
+              {isLive ? <StateGlyph glyph="running" family="ok" /> : null}
               {t('current')}
             </span>
           ) : (

@@ -35,7 +35,7 @@ export function StackSource({ name, revision, services, drift }: StackSourceProp
   const state = services.map(({ service }) => `${service.id} ${String(service.version)}`).join();
   const key = `${name} ${String(revision)}`;
   const deployed = useQuery(revision === undefined || forbidden !== undefined ? undefined : key, (signal) =>
-    call('getStackSource', { params: { stack: name }, signal }),
+    call('getStackSource', { params: { stack: name }, query: { revision }, signal }),
   );
   const running = useQuery(forbidden === undefined ? `${key} ${state}` : undefined, (signal) =>
     call('exportStack', { params: { stack: name }, signal }),

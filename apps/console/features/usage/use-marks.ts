@@ -25,7 +25,8 @@ export function useMarks(annotations: readonly UsageMark[] = []): readonly Chart
     const action = mark.action === 'task.oom' ? 'task.failed' : mark.action;
     const event = { ...mark, action, target: mark.target ?? { kind: '' } };
     const { message } = translateEvent(event, nameOfNode, reader);
-    const { name = '', revision } = mark.deployment ?? {};
+    const name = mark.deployment?.name ?? '';
+    const revision = mark.deployment?.release ?? mark.deployment?.revision;
     return markOf(mark, revision === undefined ? message : t('ofRevision', { name, revision, message }));
   });
 }

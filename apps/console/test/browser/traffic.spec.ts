@@ -119,3 +119,17 @@ test('enables sleep, shows a sleeping service everywhere, and wakes it', async (
   expect(manager.world.service('shop_web')?.spec.labels).not.toHaveProperty(['skep.sleep']);
   expect(faults).toEqual([]);
 });
+
+test('promotes the blue-green release of a stack on its page', async ({ page, manager }) => {
+  const labels = { ...DOMAINS, 'skep.update.strategy': 'blue-green' };
+  for (const image of ['shop:1', 'shop:2']) {
+    const web = { image, deploy: { labels, update_config: { monitor: '100ms' } } };
+    const source = JSON.stringify({ services: { web } });
+    await manager.admin.call('deployStack', { params: { stack: 'shop' }, body: { source } });
+    await manager.world.passAsync(10_000);
+  }
+  await openLive(page, '/stack?name=shop');
+  await page.getByRole('button', { name: 'Promote' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Promote' }).click();
+  await expect.poll(() => manager.world.service('shop_web')?.stagedUpdate?.weight).toBe(100);
+});

@@ -2,6 +2,7 @@ import { ControllerLoop } from '@skep/controlplane';
 import { DeploymentController } from '@skep/controlplane/deployments';
 import { MiniCluster, type ImageBehaviour } from '@skep/controlplane/mini-cluster';
 import { Dispatcher } from '@skep/controlplane/parts';
+import { ReleaseController, StackDeployer, inProcessStackPorts } from '@skep/controlplane/stacks';
 import { sha256Hex } from '@skep/kernel';
 import {
   SESSION_LEVEL_LABEL,
@@ -33,6 +34,14 @@ export class World extends MiniCluster {
     this.ports,
     (term) => new DeploymentController(this.ports, term),
   );
+  readonly #releases = new ControllerLoop(this.ports, (term) => {
+    const stacks = new StackDeployer(inProcessStackPorts(this.ports, () => Promise.resolve()));
+    const actor = { name: 'system', from: 'leader', via: 'system' } as const;
+    return new ReleaseController(
+      { ...this.ports, stacks, systemCaller: () => ({ actor, requestId: '' }) },
+      term,
+    );
+  });
 
   constructor({ managers, workers, nowMs }: WorldOptions) {
     const cluster = new FakeCluster(managers, () => nowMs);
@@ -41,6 +50,7 @@ export class World extends MiniCluster {
     this.cluster = cluster;
     this.#addNodes(workers);
     this.#deployments.start();
+    this.#releases.start();
   }
 
   /** The image name selects the behaviour. */
@@ -123,6 +133,7 @@ export class World extends MiniCluster {
   loseQuorum(): void {
     this.loops.stop();
     this.#deployments.stop();
+    this.#releases.stop();
     this.cluster.elect(undefined);
   }
 

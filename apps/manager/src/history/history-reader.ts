@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { type EventView, type RequestOf, type ResponseOf, type ServiceRevisionView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
-import { Actor, DEFAULT_PROJECT, EventRecord, ServiceSpec } from '@skep/model';
+import { STACK_LABEL, Actor, DEFAULT_PROJECT, EventRecord, ServiceSpec } from '@skep/model';
 import { canSeeStack, couldSee, type ReadTx } from '@skep/store';
 
 import { historyProjects, scopedStack } from '../access/scoped-state.ts';
@@ -15,10 +15,12 @@ import type { Database } from './database.ts';
 import type { Prisma } from './generated/client.ts';
 import { nextOf, parseCursor, parseRevisionCursor } from './history-cursor.ts';
 import { assertRedacted } from './migrations/data-migrations.ts';
+import { releaseLabels } from './release-labels.ts';
 import { eventsOfStore, type EventQuery, type ProjectFilter } from './store-events.ts';
 import { projectField, toTarget } from './stored-records.ts';
 
 const LIMIT_DEFAULT = 100;
+const LABELLED_REVISIONS_MAX = 1000;
 /** The number of recent log entries that are searched for a node's events. */
 const NODE_SCAN_MAX = 1_000_000;
 /** Records of the store that are read while the database is down. */
@@ -144,10 +146,12 @@ export class HistoryReader {
         take: limit + 1,
       }),
     }));
+    const releases = await this.#releaseLabels(serviceId);
     const items = this.#decrypt(rows.slice(0, limit)).map((row, at): ServiceRevisionView => ({
       revision: Number(row.revision),
       // A revision may have been added between the two queries.
       number: Math.max(count - at, 1),
+      release: releases.get(Number(row.revision)),
       logIndex: Number(row.logIndex),
       atMs: row.at.getTime(),
       actor: toActor(row),
@@ -156,6 +160,32 @@ export class HistoryReader {
     }));
     const next = nextOf(items.at(-1)?.revision, rows.length > limit);
     return { items, ...next, rev: this.controlPlane.appliedRev() };
+  }
+
+  /** Returns the numbers that the recent revisions of a service have in its stack, by revision ID. */
+  async #releaseLabels(serviceId: string): Promise<Map<number, string>> {
+    const stackId = this.controlPlane.view(
+      (tx) => tx.byName('stack', tx.get('service', serviceId)?.spec.labels?.[STACK_LABEL] ?? '')?.id,
+    );
+    if (stackId === undefined) {
+      return new Map();
+    }
+    const clusterId = this.#clusterId();
+    const select = { revision: true, logIndex: true, message: true } as const;
+    const recent = { orderBy: { revision: 'desc' }, take: LABELLED_REVISIONS_MAX } as const;
+    const { ofService, ofStack } = await this.database.query(async (client) => ({
+      ofService: await client.serviceRevision.findMany({
+        where: { clusterId, serviceId },
+        select,
+        ...recent,
+      }),
+      ofStack: await client.stackRevision.findMany({
+        where: { clusterId, stackId },
+        select: { ...select, stackName: true },
+        ...recent,
+      }),
+    }));
+    return releaseLabels(this.#decrypt(ofService).toReversed(), this.#decrypt(ofStack).toReversed());
   }
 
   /** Returns the spec of a service revision. @throws SwarmError `not_found`, `unavailable`. */

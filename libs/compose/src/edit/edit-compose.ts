@@ -18,7 +18,7 @@ export interface ComposeEdit {
   readonly stack: string;
   /** The Compose file, with line feeds. Several documents are merged like several files. */
   readonly source: string;
-  /** Only variables, secrets, service labels, replicas, CPU and memory are compared. */
+  /** Only the image, variables, secrets, service labels, replicas, CPU and memory are compared. */
   readonly changes: readonly ServiceChange[];
   /** New values of secrets, by their name in the cluster. */
   readonly secrets?: ReadonlyMap<string, string>;
@@ -41,6 +41,7 @@ const resource = (path: string): Path => ['deploy', 'resources', ...path.split('
 
 /** The single values of a service, each with the keys that can set it. */
 const FIELDS: readonly (readonly [readonly Path[], (spec: ServiceSpec) => number | string | undefined])[] = [
+  [[['image']], ({ task }) => task.container.image],
   [
     [['deploy', 'replicas'], ['scale']],
     ({ mode }) => (mode.type === 'replicated' ? mode.replicas : undefined),

@@ -87,7 +87,7 @@ export const stackEndpoints = {
     path: '/stacks/:stack/source',
     tag: 'stacks',
     summary:
-      'Get the Compose file of a stack, with <unchanged> in place of secret values. Older revisions require the history database',
+      'Get the Compose file of a stack, with <unchanged> in place of secret values. After a rollback, the default is a file that describes what is live. Older revisions require the history database',
     access: 'stack.write',
     scope: 'project',
     params: StackParams,

@@ -56,9 +56,16 @@ export const UsageMark = z.object({
   attributes: z.record(z.string(), z.string()).optional(),
   /**
    * The deployment that the event belongs to, while it is retained. `name` is the deployed stack or service, and
-   * `revision` the number in its history.
+   * `revision` the number in its history. `release` is that of a service's revision in its stack.
    */
-  deployment: z.object({ id: z.string(), name: z.string(), revision: z.int().optional() }).optional(),
+  deployment: z
+    .object({
+      id: z.string(),
+      name: z.string(),
+      revision: z.int().optional(),
+      release: z.string().optional(),
+    })
+    .optional(),
 });
 export type UsageMark = z.infer<typeof UsageMark>;
 

@@ -318,6 +318,8 @@ export const ServiceRevisionView = z.strictObject({
   revision: z.int().nonnegative(),
   /** The sequential number for display, starting at 1. */
   number: z.int().positive().optional(),
+  /** In a stack: `5` if revision 5 of the stack deployed it, and `5.1` for the first separate change after that. */
+  release: z.string().optional(),
   logIndex: z.int().nonnegative(),
   atMs: z.int(),
   actor: Actor,

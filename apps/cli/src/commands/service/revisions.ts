@@ -34,8 +34,18 @@ export function registerRevisions(service: Command): void {
       printList(
         {
           items: items.map((item) => withResult(item, deployments)),
-          header: ['NUMBER', 'REVISION ID', 'IMAGE', 'BY', 'VIA', 'CREATED', 'RESULT', 'MESSAGE'],
-          row: ({ number, revision, spec, actor, atMs, result, message }) => [
+          header: [
+            'NUMBER',
+            'REVISION ID',
+            'IMAGE',
+            'BY',
+            'VIA',
+            'CREATED',
+            'RESULT',
+            'STACK REVISION',
+            'MESSAGE',
+          ],
+          row: ({ number, release, revision, spec, actor, atMs, result, message }) => [
             number === undefined ? '' : String(number),
             String(revision),
             spec.task.container.image,
@@ -43,6 +53,7 @@ export function registerRevisions(service: Command): void {
             actor.via,
             ago(atMs, nowMs),
             formatTerm(result),
+            release ?? '',
             message ?? '',
           ],
           id: ({ revision }) => String(revision),

@@ -245,7 +245,7 @@ function registerRollback(stack: Command): void {
     .examples('swarm stack rollback --dry-run shop', 'swarm stack rollback --revision 3 shop')
     .option(
       '--revision <number>',
-      'revision, as listed by "swarm stack history" (default: the last other revision that served)',
+      'revision, as listed by "swarm stack history" (default: the last good one; required after a rollback)',
     )
     .option('--dry-run', 'show the plan without applying it')
     .option('-m, --message <text>', 'deploy message for the stack history')
@@ -352,7 +352,10 @@ function registerRevisions(stack: Command): void {
     .command('config <stack>')
     .description('print the Compose file that a stack was deployed from')
     .examples('swarm stack config --revision 3 shop')
-    .option('--revision <number>', 'revision to print (default: the current revision)')
+    .option(
+      '--revision <number>',
+      'revision to print (default: the current one, or what is live after a rollback)',
+    )
     .option('--json', 'print the file and its deploy data as JSON')
     .handle<{ revision?: string; json?: boolean }>(async ({ connection, options, args }) => {
       const view = await connection.client.call('getStackSource', {

@@ -46,7 +46,7 @@ function Counts({ tiles }: { readonly tiles: readonly Tile[] }) {
 
 interface LaneProps {
   readonly title: string;
-  readonly revision: number | undefined;
+  readonly revision: number | string | undefined;
   readonly tasks: readonly TaskRow[];
   readonly isOld: boolean;
 }

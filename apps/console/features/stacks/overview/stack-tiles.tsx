@@ -14,6 +14,7 @@ import { SHORT_COMMIT } from '../git/sync-banner.tsx';
 import type { GitStatus } from '../git/use-git-status.ts';
 import type { StackDriftState } from '../use-stack-drift.ts';
 import type { StackSummary } from '../use-stacks.ts';
+import { shownRelease } from './shown-release.ts';
 
 interface StackTilesProps {
   readonly summary: StackSummary;
@@ -22,15 +23,11 @@ interface StackTilesProps {
   readonly git: GitStatus;
 }
 
-/** Shows a stack's addresses, its last deployment, its source and its tasks. */
-export function StackTiles({
-  summary: { name, stack, services, deployment },
-  domains,
-  drift,
-  git,
-}: StackTilesProps) {
+/** Shows a stack's addresses, its live release, its source and its tasks. */
+export function StackTiles({ summary, domains, drift, git }: StackTilesProps) {
   const t = useTranslations('stacks');
   const all = useTranslations();
+  const { name, stack, services } = summary;
   const source = stack?.git;
   return (
     <Tiles>
@@ -39,26 +36,7 @@ export function StackTiles({
         domains={domains}
         domainsHref={routes.stack({ name, tab: 'domains' })}
       />
-      <Tile name={deployment?.state === 'live' ? all('service.summary.live') : t('lastDeployment')}>
-        <p className="flex items-baseline gap-2">
-          {stack === undefined ? (
-            t('noRevision')
-          ) : (
-            <EntityLink
-              href={routes.stack({ name, tab: 'revisions' })}
-              className="min-w-6 text-md font-semibold figures"
-            >
-              #{stack.revision}
-            </EntityLink>
-          )}
-          {source === undefined ? (
-            <span className="truncate">{deployment?.message}</span>
-          ) : (
-            <code title={source.commit.id}>{source.commit.id.slice(0, SHORT_COMMIT)}</code>
-          )}
-        </p>
-        {deployment === undefined ? null : <DeploymentLine deployment={deployment} />}
-      </Tile>
+      <Release summary={summary} isDrifted={drift.status === 'drifted'} />
       <Tile name={all('editing.tabs.source')}>
         {source === undefined ? (
           <p>{t(stack === undefined ? 'noSource' : 'overview.composeFile')}</p>
@@ -82,6 +60,59 @@ export function StackTiles({
         <ApplicationTasks services={services} />
       </Tile>
     </Tiles>
+  );
+}
+
+/** Shows the release that serves, and below it the current deployment, which may be that of another revision. */
+function Release({
+  summary: { name, stack, deployment },
+  isDrifted,
+}: {
+  readonly summary: StackSummary;
+  readonly isDrifted: boolean;
+}) {
+  const t = useTranslations('stacks');
+  const all = useTranslations();
+  const { revision, commit, status, isOwnDeployment } = shownRelease(stack, deployment, isDrifted);
+  const titles = {
+    live: all('service.summary.live'),
+    partlyRolledBack: t('partlyRolledBack'),
+    notLive: t('lastDeployment'),
+  };
+  const subject =
+    deployment?.kind === 'service'
+      ? deployment.name
+      : deployment?.revision === undefined
+        ? undefined
+        : `#${String(deployment.revision)}`;
+  return (
+    <Tile name={titles[status]}>
+      <p className="flex items-baseline gap-2">
+        {revision === undefined ? (
+          t('noRevision')
+        ) : (
+          <EntityLink
+            href={routes.stack({ name, tab: 'revisions' })}
+            className="min-w-6 text-md font-semibold figures"
+          >
+            #{revision}
+          </EntityLink>
+        )}
+        {commit === undefined ? (
+          <span className="truncate">{isOwnDeployment ? deployment?.message : null}</span>
+        ) : (
+          <code title={commit}>{commit.slice(0, SHORT_COMMIT)}</code>
+        )}
+      </p>
+      {deployment === undefined ? null : (
+        <div className="flex min-w-0 items-center gap-2">
+          {isOwnDeployment ? null : (
+            <span className="truncate text-xs text-muted">{subject ?? t('newCommit')}</span>
+          )}
+          <DeploymentLine deployment={deployment} />
+        </div>
+      )}
+    </Tile>
   );
 }
 

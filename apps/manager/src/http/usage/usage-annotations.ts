@@ -86,7 +86,7 @@ export class UsageAnnotations {
           defined<NonNullable<UsageMark['deployment']>>({
             id: found.id,
             name: found.name,
-            revision: numbers.get(found),
+            ...numbers.get(found),
           });
         return defined<UsageMark>({ atMs, action, severity, message, target, attributes, deployment });
       });
@@ -97,9 +97,9 @@ export class UsageAnnotations {
   }
 
   /** Returns the revision numbers that users see. Only the history database has those of a service. */
-  async #revisionNumbers(deployments: readonly Deployment[]): Promise<Map<Deployment, number | undefined>> {
-    const numbers = new Map(
-      deployments.map((each) => [each, each.kind === 'stack' ? each.revision : undefined]),
+  async #revisionNumbers(deployments: readonly Deployment[]): Promise<Map<Deployment, RevisionNumbers>> {
+    const numbers = new Map<Deployment, RevisionNumbers>(
+      deployments.map((each) => [each, { revision: each.kind === 'stack' ? each.revision : undefined }]),
     );
     const byService = Map.groupBy(
       deployments.filter(({ kind }) => kind === 'service'),
@@ -107,13 +107,16 @@ export class UsageAnnotations {
     );
     for (const [serviceId, own] of [...byService].slice(0, NUMBERED_SERVICES_MAX)) {
       const page = await this.reader.serviceRevisions(serviceId, {}).catch(() => undefined);
-      own.forEach((each) =>
-        numbers.set(each, page?.items.find(({ revision }) => revision === each.revision)?.number),
-      );
+      for (const each of own) {
+        const found = page?.items.find(({ revision }) => revision === each.revision);
+        numbers.set(each, { revision: found?.number, release: found?.release });
+      }
     }
     return numbers;
   }
 }
+
+type RevisionNumbers = Pick<NonNullable<UsageMark['deployment']>, 'revision' | 'release'>;
 
 function failureAnnotation(task: Task): UsageMark[] {
   const { status, endedAtMs = status.atMs } = task;

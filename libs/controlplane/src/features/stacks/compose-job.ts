@@ -1,4 +1,5 @@
 import type { ExportInput, StoredText, TemplateResult } from '@skep/compose';
+import type { ComposeEdit, EditedCompose } from '@skep/compose/edit';
 
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 import type { ParsedVariables, VariablesText } from './parse-variables.ts';
@@ -13,6 +14,7 @@ export type ComposeJob =
     }
   | { readonly kind: 'variables'; readonly text: VariablesText }
   | { readonly kind: 'template'; readonly name: string; readonly source: string }
+  | { readonly kind: 'edit'; readonly edit: ComposeEdit }
   | { readonly kind: 'export'; readonly stack: ExportInput };
 
 export type ComposeResponse =
@@ -21,6 +23,7 @@ export type ComposeResponse =
   | { readonly kind: 'read'; readonly reading: ParsedCompose }
   | { readonly kind: 'variables'; readonly result: ParsedVariables }
   | { readonly kind: 'clean'; readonly stored: StoredText }
+  | { readonly kind: 'edit'; readonly edited: EditedCompose | undefined }
   | { readonly kind: 'export'; readonly source: string }
   | { readonly kind: 'template'; readonly result: TemplateResult }
   | { readonly kind: 'failed'; readonly reason: string };

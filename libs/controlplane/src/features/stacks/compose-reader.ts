@@ -5,6 +5,7 @@ import { prepareWorkerModule } from '@skep/io/worker-module';
 import type { Logger } from 'pino';
 
 import type { ExportInput, StoredText, TemplateResult } from '@skep/compose';
+import type { ComposeEdit, EditedCompose } from '@skep/compose/edit';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { ComposeResponse, ComposeJob } from './compose-job.ts';
@@ -74,6 +75,12 @@ export class ComposeReader {
   async export(stack: ExportInput): Promise<string> {
     const response = await this.#submit({ kind: 'export', stack }, 0);
     return response.source;
+  }
+
+  /** Writes changes of services into a Compose file. Returns undefined if it cannot be edited. */
+  async edit(edit: ComposeEdit): Promise<EditedCompose | undefined> {
+    const response = await this.#submit({ kind: 'edit', edit }, edit.source.length);
+    return response.edited;
   }
 
   /** Converts a Compose file to a template. @throws SwarmError like {@link read}. */

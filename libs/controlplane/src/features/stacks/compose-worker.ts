@@ -5,7 +5,7 @@ import { exportStack, parseTemplate, withoutSecrets } from '@skep/compose';
 import { assert, errorMessage } from '@skep/kernel';
 
 import type { ComposeResponse, ComposeJob } from './compose-job.ts';
-import { parseCompose } from './parse-compose.ts';
+import { parseCompose, tryEditCompose } from './parse-compose.ts';
 import { parseVariables } from './parse-variables.ts';
 
 /*
@@ -39,6 +39,8 @@ function runJob(job: ComposeJob): ComposeResponse {
         return { kind: 'clean', stored: withoutSecrets(job.source, job.variables) };
       case 'template':
         return { kind: 'template', result: parseTemplate(job.name, job.source) };
+      case 'edit':
+        return { kind: 'edit', edited: tryEditCompose(job.edit) };
       case 'export':
         return { kind: 'export', source: exportStack(job.stack) };
     }

@@ -1,5 +1,6 @@
 import type { ExportInput } from '@skep/compose';
 import { SwarmError } from '@skep/kernel';
+import type { Service, ServiceSpec } from '@skep/model';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
 import type { ReadTx } from '@skep/store';
@@ -10,7 +11,11 @@ import { withNetworkNames } from './readable-spec.ts';
  * Returns the current objects of a stack, with names instead of IDs. Old versions of secrets and configs are omitted.
  * @throws SwarmError `not_found` "Nothing found in stack: x".
  */
-export function exportInput(tx: ReadTx, name: string): ExportInput {
+export function exportInput(
+  tx: ReadTx,
+  name: string,
+  specOf = ({ spec }: Service): ServiceSpec => spec,
+): ExportInput {
   const { services, networks, secrets, configs } = objectsOfStack(tx, name);
   if (services.length + networks.length + secrets.length + configs.length === 0) {
     throw new SwarmError('not_found', `Nothing found in stack: ${name}`);
@@ -21,7 +26,7 @@ export function exportInput(tx: ReadTx, name: string): ExportInput {
     failureAction,
     services: services
       .filter(({ id }) => releases?.deferredIds?.includes(id) !== true)
-      .map(({ spec }) => withNetworkNames(tx, spec)),
+      .map((service) => withNetworkNames(tx, specOf(service))),
     networks: networks.map(({ spec }) => spec),
     secrets: secrets.filter((secret) => originalNameOf(secret) === undefined).map(({ spec }) => spec),
     configs: configs

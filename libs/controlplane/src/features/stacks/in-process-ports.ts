@@ -1,7 +1,7 @@
-import { exportStack } from '@skep/compose';
+import { exportStack, withoutSecrets } from '@skep/compose';
 
 import type { ChangesState } from '../../consensus/state/state-access.ts';
-import { parseCompose } from './parse-compose.ts';
+import { parseCompose, tryEditCompose } from './parse-compose.ts';
 import { parseVariables } from './parse-variables.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 
@@ -20,7 +20,8 @@ export function inProcessStackPorts(
     compose: {
       read: (text, kept) => wait().then(() => parseCompose(text, kept)),
       variables: (text) => Promise.resolve(parseVariables(text)),
-      clean: unused,
+      clean: (source, variables) => Promise.resolve(withoutSecrets(source, variables)),
+      edit: (edit) => Promise.resolve(tryEditCompose(edit)),
       export: (stack) => Promise.resolve(exportStack(stack)),
     },
     history: { stackSource: unused },

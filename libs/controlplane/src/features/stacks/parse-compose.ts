@@ -1,4 +1,5 @@
 import { parseStack, type DeployedDirectories, type Diagnostic, type StackSpecs } from '@skep/compose';
+import { editCompose, type ComposeEdit, type EditedCompose } from '@skep/compose/edit';
 import type { FieldProblem } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
@@ -83,4 +84,13 @@ function toFieldProblem({ path, message, file, line, column }: Diagnostic): Fiel
   return file === undefined
     ? { path, code: 'compose', message, line, column }
     : { path, code: 'compose', message: `${file}:${String(line)}:${String(column)}: ${message}` };
+}
+
+/** Returns undefined if the file has a layout that cannot be edited. */
+export function tryEditCompose(edit: ComposeEdit): EditedCompose | undefined {
+  try {
+    return editCompose(edit);
+  } catch {
+    return undefined;
+  }
 }

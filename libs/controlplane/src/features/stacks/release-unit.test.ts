@@ -11,7 +11,7 @@ import {
   withImage,
 } from '@skep/orchestrator/control/service';
 
-import { StackCluster, deployed } from './testing/stack-cluster.ts';
+import { deployed, type StackCluster } from './testing/stack-cluster.ts';
 
 const JOB = { deploy: { mode: 'replicated-job', restart_policy: { condition: 'none' } } };
 const SCHEDULED = { ...JOB, 'x-skep': { schedule: { cron: 'manual' } } };

@@ -62,7 +62,7 @@ export interface StackPorts<C> extends ChangesState {
   appliedRev(): number;
   /** Resumes one caller per iteration of the event loop, so that concurrent plans do not block heartbeats. */
   yieldToEventLoop(): Promise<void>;
-  readonly compose: Pick<ComposeReader, 'read' | 'variables' | 'clean' | 'export'>;
+  readonly compose: Pick<ComposeReader, 'read' | 'variables' | 'clean' | 'edit' | 'export'>;
   readonly history: { stackSource(stackId: string, revision: number): Promise<StackSourceView> };
   readonly vault: Pick<VaultPort, 'read'>;
   readonly authorizer: StackAuthorizer<C>;

@@ -1,4 +1,4 @@
-import type { StackSpecs } from '@skep/compose';
+import type { StackSpecs, StoredText } from '@skep/compose';
 import {
   STACK_SOURCE_BYTES_MAX,
   type FieldProblem,
@@ -6,15 +6,17 @@ import {
   type StackSourceView,
 } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
-import { shortName, type StackSnapshot } from '@skep/model';
+import { shortName, type Stack, type StackSnapshot } from '@skep/model';
 import { FILE_LABEL } from '@skep/model/stack-label';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
+import { withLiveRevision } from '@skep/orchestrator/control/stacks/released-revision';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
 import { projectOf, type ReadTx } from '@skep/store';
 
 import { toBlockers } from './dry-run.ts';
 import { exportInput } from './export-input.ts';
+import { candidateRevisions, planLiveSource } from './live-source.ts';
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 import type { ParsedVariables, VariablesText } from './parse-variables.ts';
 import { asPreview } from './preview-stack.ts';
@@ -58,13 +60,17 @@ export class StackSources {
     return this.#ports.compose.export(this.#ports.view((tx) => exportInput(tx, name)));
   }
 
-  /** Returns the Compose file of a revision. For a stack that was deployed without one, it is generated. */
+  /**
+   * Returns the Compose file of a revision. For a stack that was deployed without one, it is generated. Without
+   * `revision`, it is the file that an edit starts from, which describes what is live after a rollback.
+   */
   async source(name: string, revision?: number): Promise<StackSourceView> {
     const stack = this.#ports.view((tx) => resolveStack(tx, name));
     if (revision !== undefined && revision !== stack.revision) {
       return this.#ports.history.stackSource(stack.id, revision);
     }
-    const source = stack.source ?? (await this.export(stack.name));
+    const live = revision === undefined ? await this.#liveText(stack) : undefined;
+    const source = live?.source ?? stack.source ?? (await this.export(stack.name));
     return defined({
       name: stack.name,
       revision: stack.revision,
@@ -72,8 +78,38 @@ export class StackSources {
       deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs,
       message: stack.message,
       // The migration that removes secrets from stored files runs in the background, so a read must not rely on it.
-      ...(await this.#ports.compose.clean(source, stack.variables ?? {})),
+      ...(await this.#ports.compose.clean(source, live?.variables ?? stack.variables ?? {})),
     });
+  }
+
+  /** Returns undefined if nothing was rolled back. */
+  async #liveText(stack: Stack): Promise<StoredText | undefined> {
+    const { name, copies = [], variables = {} } = stack;
+    const revisions = this.#ports.view((tx) => candidateRevisions(tx, stack));
+    if (revisions.length === 0) {
+      return undefined;
+    }
+    const [current, good] = await Promise.all(
+      revisions.map(async (revision) => {
+        const snapshot = copies.find((each) => each.revision === revision);
+        return snapshot && (await this.#readSnapshot(name, snapshot)).stack;
+      }),
+    );
+    const plan =
+      current === undefined || (good === undefined && revisions.length > 1)
+        ? undefined
+        : this.#ports.view((tx) => planLiveSource(tx, name, current, good));
+    if (plan?.changes.length === 0) {
+      return plan.file;
+    }
+    const edited =
+      plan &&
+      (await this.#ports.compose.edit({ stack: name, source: plan.file.source, changes: plan.changes }));
+    if (plan !== undefined && edited !== undefined) {
+      return { source: edited.source, variables: { ...plan.file.variables, ...edited.variables } };
+    }
+    const input = this.#ports.view((tx) => exportInput(tx, name, (each) => withLiveRevision(tx, each).spec));
+    return { source: await this.#ports.compose.export(input), variables };
   }
 
   /**

@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 
+import type { StackSourceView } from '@skep/contract';
 import { type DeploymentState, type Service, type Stack, type Task } from '@skep/model';
 import { recordImageDigest } from '@skep/orchestrator';
 import { deploymentOfRevision } from '@skep/orchestrator/control/deployments/find';
@@ -52,6 +53,10 @@ export class StackCluster extends MiniCluster {
     const result = await this.#stacks.deploy(name, body, callerOf('ada'));
     await this.#settle();
     return result;
+  }
+
+  source(revision?: number): Promise<StackSourceView> {
+    return this.#stacks.sources.source('shop', revision);
   }
 
   change(fn: (tx: WriteTx) => unknown): Promise<void> {
