@@ -188,12 +188,12 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   skipCommentSearch: ['previews', 7, 'anytime_oneCommentPerRequest'],
   dropFinalStatus: ['previews', 1, 'eventually_previewMatchesHead'],
   keepPreviewImages: ['previews', 1, 'finally_previewLeavesNothing'],
-  stopLostTasks: ['combined', 1, 'anytime_healthyTaskStays'],
-  preferReplacement: ['combined', 1, 'anytime_originalIsKept'],
-  ignorePeers: ['combined', 1, 'anytime_reachableNodeKeepsTasks'],
-  skipHold: ['combined', 4, 'anytime_massSilenceIsHeld'],
-  replaceSingleWriter: ['combined', 1, 'anytime_atMostOneRuns'],
-  reportOnlyChanges: ['combined', 2, 'eventually_viewMatchesEngines'],
+  stopLostTasks: ['combined', 9, 'anytime_healthyTaskStays'],
+  preferReplacement: ['combined', 13, 'anytime_originalIsKept'],
+  ignorePeers: ['combined', 9, 'anytime_reachableNodeKeepsTasks'],
+  skipHold: ['combined', 772, 'anytime_massSilenceIsHeld'],
+  replaceSingleWriter: ['combined', 7, 'anytime_atMostOneRuns'],
+  reportOnlyChanges: ['combined', 35, 'eventually_viewMatchesEngines'],
 };
 
 describe('detects the planted bug', () => {

@@ -88,6 +88,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
     adoptedTasks: 1,
     disconnectedNodes: 0,
     heldNodes: 0,
+    handovers: 0.4,
     stateRestores: 0,
   },
   controllers: {

@@ -37,10 +37,14 @@ export interface CombinedScenario extends StorageScenario {
   /** How many interruptions can overlap. */
   readonly concurrentInterruptions: number;
   readonly failover: FailoverSettings;
-
+  /** Whether the first interruption makes a follower take over the leadership. */
+  readonly hasHandover: boolean;
   /** Whether the managers are restored from an older state. */
   readonly hasRestore: boolean;
 }
+
+/** The nodes that lose the leader must outnumber the leader and the follower that it keeps. */
+const HANDOVER_HOSTS_MIN = 5;
 
 /** Some rules apply to an interruption only while nothing else fails. */
 const NO_PROCESS_FAULTS = {
@@ -61,7 +65,8 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
   const features: Feature[] = FEATURES.filter((name) =>
     hasRestore ? name === 'services' : random.chance(featureShare),
   );
-  const hosts = 3 + random.nextInt(5);
+  const hasHandover = random.fork('handover').chance(0.7);
+  const hosts = Math.max(3 + random.nextInt(5), hasHandover ? HANDOVER_HOSTS_MIN : 0);
 
   // The storage workload would move the volumes of the releases.
   if (!hasRestore && !features.includes('storage') && random.fork('releases').chance(0.5)) {
@@ -84,7 +89,7 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
     // `hasRestore` replaces the restores of the storage world.
     stateRestoresPerMinute: 0,
     restoresStacks: false,
-    managers,
+    managers: hasHandover ? 3 : managers,
     hosts,
     safetyMs: 70_000 + random.nextInt(40_000),
     commandsPerMinute: 8 + random.nextInt(20),
@@ -95,7 +100,7 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
     interruptions: random.shuffle([...INTERRUPTIONS]).slice(0, 1 + random.nextInt(INTERRUPTIONS.length)),
     concurrentInterruptions: random.pick([1, 1, 2]),
     failover: failoverSettingsOf({ failover }),
-
+    hasHandover,
     hasRestore,
     ...(random.chance(0.5) ? NO_PROCESS_FAULTS : {}),
   };

@@ -5,9 +5,13 @@ import type { SimHost } from '../swarm/sim-host.ts';
 import type { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { CombinedScenario, InterruptionKind } from './combined-scenario.ts';
 
+type Kind = InterruptionKind | 'handover';
+
 const SAMPLE_MS = 250;
 /** A cluster counts as healthy when all nodes have been ready for this long. */
 const HEALTHY_MS = 4_000;
+/** Covers the detection of the silent nodes, and the grace that the followers give a leader. */
+const HANDOVER_CUT_MS = 25_000;
 
 /** An interruption that began in a healthy cluster. Nothing else has failed since, but it may have ended. */
 export interface SingleFault {
@@ -41,7 +45,7 @@ export class Interruptions {
   start(): void {
     this.#world.queue.every(SAMPLE_MS, () => this.#sample());
     for (let i = 0; i < this.#scenario.concurrentInterruptions; i += 1) {
-      this.#scheduleNext();
+      this.#scheduleNext(i === 0 && this.#scenario.hasHandover);
     }
   }
 
@@ -64,16 +68,17 @@ export class Interruptions {
     }
   }
 
-  #scheduleNext(): void {
+  #scheduleNext(isHandover = false): void {
     const world = this.#world;
     const random = this.#random;
     world.queue.after(2_000 + random.nextInt(18_000), () => {
       if (!world.isSafetyPhase) {
         return;
       }
-      const end = this.#begin(random.pick(this.#scenario.interruptions));
+      const end = this.#begin(isHandover ? 'handover' : random.pick(this.#scenario.interruptions));
       this.#activeCount += 1;
-      world.queue.after(1_000 + random.nextInt(random.pick([6_000, 12_000, 12_000, 59_000])), () => {
+      const durationMs = 1_000 + random.nextInt(random.pick([6_000, 12_000, 12_000, 59_000]));
+      world.queue.after(isHandover ? HANDOVER_CUT_MS : durationMs, () => {
         end();
         this.#activeCount -= 1;
         this.#scheduleNext();
@@ -82,7 +87,7 @@ export class Interruptions {
   }
 
   /** Returns a function that ends the interruption. */
-  #begin(kind: InterruptionKind): () => void {
+  #begin(kind: Kind): () => void {
     const { queue, network, trace, hosts, leader = this.#random.pick(hosts) } = this.#world;
     const partition = kind === 'stalledLeader' ? undefined : this.#drawPartition(kind, leader);
     this.#sample();
@@ -102,7 +107,7 @@ export class Interruptions {
     };
   }
 
-  #drawPartition(kind: Exclude<InterruptionKind, 'stalledLeader'>, leader: SimHost): Partition {
+  #drawPartition(kind: Exclude<Kind, 'stalledLeader'>, leader: SimHost): Partition {
     const { hosts } = this.#world;
     const random = this.#random;
     const numbers = hosts.map(({ number }) => number);
@@ -116,10 +121,11 @@ export class Interruptions {
         return { ...isolate(group), isOneWay: random.chance(0.2) };
       case 'controlCut':
         return { ...isolate(group), isControlOnly: true };
+      case 'handover':
       case 'leaderLinkCut': {
         // A leader that keeps one follower stays in office, so a wide cut calls for a handover.
         const follower = hosts.find((host) => host !== leader && host.role === 'manager');
-        const isWide = follower !== undefined && group.length > hosts.length / 2;
+        const isWide = follower !== undefined && (kind === 'handover' || group.length > hosts.length / 2);
         return isolate(
           [leader.number],
           isWide ? numbers.filter((number) => number !== follower.number) : group,

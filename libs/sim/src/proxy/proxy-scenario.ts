@@ -13,7 +13,7 @@ export function drawProxyScenario(random: Prng): CombinedScenario {
     roleChangesPerMinute: 0,
     concurrentInterruptions: random.chance(0.3) ? 0 : combined.concurrentInterruptions,
     features: [],
-
+    hasHandover: false,
     hasRestore: false,
   };
 }
