@@ -1,16 +1,8 @@
-import {
-  TASK_STATE_ORDER,
-  isSuspended,
-  matchesConstraint,
-  originServiceIdOf,
-  parseConstraints,
-  type Node,
-  type Service,
-} from '@skep/model';
+import { isDeepEqual } from '@skep/kernel';
+import { isTerminalState, originServiceIdOf, type Node, type Service, type TaskSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { isActive as isTaskActive } from '../tasks/slot.ts';
-import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { desiredStateOf, isShownRunning, isWanted, meetsConstraints } from './observations.ts';
 
 /** Liveness: once the faults stop, every service reaches its desired state. Describes the first violation, if any. */
 export function convergenceProblem(tx: ReadTx): string | undefined {
@@ -21,10 +13,8 @@ export function convergenceProblem(tx: ReadTx): string | undefined {
     }
   }
   for (const task of tx.list('task')) {
-    const isActive = TASK_STATE_ORDER[task.desiredState] <= TASK_STATE_ORDER.running;
-    const hasEnded = TASK_STATE_ORDER[task.status.state] > TASK_STATE_ORDER.running;
-    if (!isActive && !hasEnded && task.nodeId !== undefined) {
-      return `task ${task.id} is ${task.status.state} although its desired state is ${task.desiredState}`;
+    if (!isWanted(task) && !isTerminalState(task.status.state) && task.nodeId !== undefined) {
+      return `task ${task.id} is ${task.status.state} although its desired state is ${desiredStateOf(task)}`;
     }
     if (tx.get('service', originServiceIdOf(task)) === undefined) {
       return `task ${task.id} has no service`;
@@ -37,21 +27,20 @@ export function convergenceProblem(tx: ReadTx): string | undefined {
 }
 
 function problemOf(tx: ReadTx, service: Service): string | undefined {
-  if (isSuspended(service)) {
-    return tx.tasksByService(service.id).some(isTaskActive) ? 'is stopped but has active tasks' : undefined;
+  if (service.stopped !== undefined || service.sleeping !== undefined) {
+    return tx.tasksByService(service.id).some(isWanted) ? 'is stopped but has active tasks' : undefined;
   }
   if (service.jobIteration === undefined) {
     return replicaProblem(tx, service);
   }
-  return service.schedule === undefined && tx.tasksByService(service.id).some(isTaskActive)
+  return service.schedule === undefined && tx.tasksByService(service.id).some(isWanted)
     ? 'has not finished'
     : undefined;
 }
 
 function replicaProblem(tx: ReadTx, service: Service): string | undefined {
-  const tasks = tx.tasksByService(service.id);
-  const active = tasks.filter((task) => TASK_STATE_ORDER[task.desiredState] <= TASK_STATE_ORDER.running);
-  const running = active.filter((task) => task.desiredState === 'running' && task.status.state === 'running');
+  const active = tx.tasksByService(service.id).filter(isWanted);
+  const running = active.filter((task) => task.desiredState === 'running' && isShownRunning(task));
   const { mode } = service.spec;
   const fit = tx.list('node').filter((node) => fits(service, node));
   // A paused node keeps its tasks and gets no new ones.
@@ -72,7 +61,9 @@ function replicaProblem(tx: ReadTx, service: Service): string | undefined {
     return `runs on ${String(misplaced.nodeId)}, which is not eligible`;
   }
   const state = service.updateStatus?.state;
-  if (state?.endsWith('paused') !== true && running.some((task) => !isTaskCurrent(service, task))) {
+  const requested = containerSettings(service.spec.task);
+  const isOutdated = running.some(({ spec }) => !isDeepEqual(containerSettings(spec), requested));
+  if (isOutdated && state?.endsWith('paused') !== true) {
     return 'has outdated tasks';
   }
   return state === 'updating' || state === 'rollback_started' ? 'is still being updated' : undefined;
@@ -84,22 +75,35 @@ function replicaCapacity({ spec }: Service, nodeCount: number): number {
 
 /** Whether a node may keep the service's tasks: it is ready, not drained, and matches the constraints. */
 function fits(service: Service, node: Node): boolean {
-  const constraints = parseConstraints(service.spec.task.placement?.constraints ?? []);
   return (
     node.status.state === 'ready' &&
     node.spec.availability !== 'drain' &&
-    constraints.ok &&
-    constraints.value.every((constraint) =>
-      matchesConstraint(constraint, {
-        id: node.id,
-        hostname: '',
-        role: node.spec.role,
-        ip: '',
-        os: '',
-        architecture: '',
-        labels: node.spec.labels ?? {},
-        engineLabels: {},
-      }),
-    )
+    meetsConstraints(service.spec.task, node)
   );
+}
+
+/** Returns the settings of the workloads that only a new container can apply. */
+function containerSettings({ container, resources, networks = [], forceUpdate }: TaskSpec): object {
+  const {
+    image,
+    command = [],
+    args = [],
+    env = [],
+    labels = {},
+    mounts = [],
+    secrets = [],
+    configs = [],
+  } = container;
+  const unordered = [env, mounts, secrets, configs, networks.map(({ target }) => target)].map((list) =>
+    list.map((entry) => JSON.stringify(entry)).sort(),
+  );
+  return {
+    image,
+    command,
+    args,
+    labels,
+    unordered,
+    resources: resources ?? {},
+    restarts: String(forceUpdate ?? 0),
+  };
 }

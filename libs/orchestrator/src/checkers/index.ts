@@ -5,3 +5,13 @@ export { UpdateParallelismChecker } from './update-parallelism.ts';
 export { convergenceProblem } from './convergence.ts';
 export { findAddressLeak } from './address-leaks.ts';
 export { Violation } from './violation.ts';
+export {
+  desiredStateOf,
+  isKept,
+  isLost,
+  isShownReady,
+  isShownRunning,
+  isWanted,
+  meetsConstraints,
+} from './observations.ts';
+export { pendingStageOf, taskSetOf } from './task-sets.ts';

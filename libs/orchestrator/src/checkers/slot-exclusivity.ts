@@ -1,112 +1,161 @@
-import { isServingTask, slotOrNodeOf, type Service, type Task } from '@skep/model';
+import { slotOrNodeOf, type Node, type Service, type ServiceSpec, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
+import { CreationOrder, RecentEntries, isLost, isWanted, meetsConstraints } from './observations.ts';
 import { Violation } from './violation.ts';
+
+interface TrackedTask {
+  task: Task;
+  /** The service has been start-first at some time since this task was planned, so it may run next to older tasks. */
+  startsFirst: boolean;
+  /** The leader cannot stop it: it is lost, or was stopped or is running on a node that is not ready. */
+  isCutOff: boolean;
+  /** The tasks of its slot at the time of its return. They may have been started in its absence. */
+  readonly substitutes: Set<string>;
+  /** It has had to leave its node, because of a drain or a constraint. */
+  isLeaving: boolean;
+}
 
 /** Invariant, checked on the engines of reachable nodes: a slot runs at most one container, or two with start-first. */
 export class SlotExclusivityChecker {
-  /** Tasks that were on a node when it stopped being ready. They may still be running. */
-  readonly #lost = new Set<string>();
-  /** Services that have had a start-first policy: their slots may have two running tasks for a while. */
-  readonly #startFirst = new Set<string>();
-  /** Tasks that kept serving on a drained node while their replacement started. */
-  readonly #handedOver = new Set<string>();
+  readonly #tasks = new Map<string, TrackedTask>();
+  readonly #order = new CreationOrder();
+  /** The nodes that were not ready, and the services that were start-first, until one of the last entries. */
+  readonly #recent = new RecentEntries();
+  /** The specs that users have requested, by service and spec version. */
+  readonly #specs = new Map<string, ServiceSpec>();
   /** The versions that have been on trial, by service. */
   readonly #staged = new Map<string, Set<number>>();
-  readonly #running = new Map<string, Set<string>>();
-  readonly #tasks = new Map<string, Task>();
+  readonly #running = new Map<string, Set<TrackedTask>>();
 
   onApplied(tx: ReadTx, events: readonly StoreEvent[]): void {
+    this.#recent.advance();
+    this.#order.onApplied(events);
     for (const event of events) {
-      if (event.kind === 'node' && event.new?.status.state !== 'ready') {
-        tx.tasksByNode(event.id).forEach(({ id }) => this.#lost.add(id));
-      }
       if (event.kind === 'service' && event.new !== undefined) {
-        this.#trackService(event.new);
+        this.#trackService(event.old, event.new);
+      } else if (event.kind === 'node' && event.old !== undefined && !isReady(event.old)) {
+        this.#recent.mark(`node/${event.id}`);
       }
+    }
+    for (const event of events) {
       if (event.kind === 'task' && event.new !== undefined) {
-        this.#track(tx, event.new);
+        this.#trackTask(tx, event.new);
+      } else if (event.kind === 'node') {
+        tx.tasksByNode(event.id).forEach((task) => this.#trackTask(tx, task));
+      } else if (event.kind === 'service') {
+        tx.tasksByService(event.id).forEach((task) => this.#trackTask(tx, task));
       }
     }
   }
 
-  #trackService(service: Service): void {
-    const { id, stagedUpdate } = service;
-    if (isStartFirst(service)) {
-      this.#startFirst.add(id);
+  #trackService(before: Service | undefined, { id, spec, specVersion, stagedUpdate }: Service): void {
+    if (before !== undefined && isStartFirst(before)) {
+      this.#recent.mark(`service/${id}`);
     }
+    this.#specs.set(`${id}/${String(specVersion)}`, spec);
     if (stagedUpdate !== undefined) {
       this.#staged.set(id, (this.#staged.get(id) ?? new Set<number>()).add(stagedUpdate.specVersion));
     }
   }
 
-  /** The revisions before, on and after a trial have separate slots. */
-  #isInOtherSet(task: Task, otherId: string): boolean {
-    const other = this.#tasks.get(otherId) ?? task;
-    return [...(this.#staged.get(task.serviceId) ?? [])].some(
-      (version) => Math.sign(task.specVersion - version) !== Math.sign(other.specVersion - version),
-    );
-  }
+  #trackTask(tx: ReadTx, task: Task): void {
+    const tracked = this.#tasks.get(task.id) ?? {
+      task,
+      startsFirst: this.#recent.has(`service/${task.serviceId}`),
+      isCutOff: false,
+      substitutes: new Set(),
+      isLeaving: false,
+    };
+    const before = tracked.task;
+    tracked.task = task;
+    this.#tasks.set(task.id, tracked);
 
-  #track(tx: ReadTx, task: Task): void {
-    if (task.generation !== undefined && !this.#tasks.has(task.id)) {
-      tx.tasksBySlot(task.serviceId, task.slot)
-        .filter(isServingTask)
-        .forEach(({ id }) => this.#handedOver.add(id));
+    // A drain or a restart follows the order of the revision that it starts, which can be the last good one.
+    const spec = this.#specs.get(`${task.serviceId}/${String(task.specVersion)}`);
+    const service = tx.get('service', task.serviceId);
+    tracked.startsFirst ||=
+      (service !== undefined && isStartFirst(service)) || (spec !== undefined && isStartFirst({ spec }));
+
+    if (task.nodeId !== undefined) {
+      this.#trackNode(tx, tracked, before);
     }
-    this.#tasks.set(task.id, task);
   }
 
-  /** A drain and a rollout can each add one task to a slot, of different revisions. */
-  #surgeOf(ids: readonly string[]): number {
-    const versions = new Set(ids.map((id) => this.#tasks.get(id)?.specVersion));
-    return versions.size > 1 && ids.some((id) => this.#handedOver.has(id)) ? 2 : 1;
+  #trackNode(tx: ReadTx, tracked: TrackedTask, before: Task): void {
+    const { task } = tracked;
+    const { nodeId = '' } = task;
+    const node = tx.get('node', nodeId);
+    tracked.isLeaving ||=
+      node !== undefined && (node.spec.availability === 'drain' || !meetsConstraints(task.spec, node));
+    const isLateStop = isWanted(before) && !isWanted(task) && this.#recent.has(`node/${nodeId}`);
+    if (isLost(task) || !isReady(node) || isLateStop) {
+      tracked.isCutOff = true;
+    } else if (tracked.isCutOff && isWanted(task)) {
+      tracked.isCutOff = false;
+      tx.tasksBySlot(task.serviceId, task.slot).forEach(({ id }) => tracked.substitutes.add(id));
+    }
   }
 
   onStarted(taskId: string): void {
-    const task = this.#tasks.get(taskId);
-    if (task === undefined) {
+    const started = this.#tasks.get(taskId);
+    if (started === undefined) {
       throw new Violation('anytime_slotRunsOne', `task ${taskId} runs and was never created`);
     }
-    const key = keyOf(task);
-    const running = this.#running.get(key) ?? new Set();
-    this.#running.set(key, running);
-    const mayOverlap = this.#startFirst.has(task.serviceId);
-    const others = [...running].filter(
-      (id) => !this.#isExempt(id) && !(mayOverlap && id === task.replaces) && !this.#isInOtherSet(task, id),
-    );
-    const othersMax = mayOverlap ? this.#surgeOf([taskId, ...others]) : 0;
-    if (others.length > othersMax && !this.#isExempt(taskId)) {
+    const { task } = started;
+    const running = this.#running.get(keyOf(task)) ?? new Set();
+    this.#running.set(keyOf(task), running);
+    const others = [...running].filter((other) => this.#competes(started, other));
+    const newerOf = (other: TrackedTask): TrackedTask =>
+      this.#order.isBefore(task, other.task) ? other : started;
+    if (others.length > surgeOf(started, others) || !others.every((other) => newerOf(other).startsFirst)) {
+      const ids = [started, ...others].map((each) => each.task.id);
       throw new Violation(
         'anytime_slotRunsOne',
-        `tasks ${[taskId, ...others].join(' and ')} all run in ${task.serviceName}.${String(task.slot)}`,
+        `tasks ${ids.join(' and ')} all run in ${task.serviceName}.${String(task.slot)}`,
       );
     }
-    running.add(taskId);
+    running.add(started);
   }
 
   onEnded(taskId: string): void {
-    const task = this.#tasks.get(taskId);
-    if (task !== undefined) {
-      this.#running.get(keyOf(task))?.delete(taskId);
+    const tracked = this.#tasks.get(taskId);
+    if (tracked !== undefined) {
+      this.#running.get(keyOf(tracked.task))?.delete(tracked);
     }
   }
 
-  /** A removed slot may be refilled while its old task is still stopping. */
-  #isExempt(taskId: string): boolean {
-    const task = this.#tasks.get(taskId);
-    return task === undefined || task.desiredState === 'remove' || this.#lost.has(taskId);
+  /** Whether two tasks of a slot count against its limit together. */
+  #competes(a: TrackedTask, b: TrackedTask): boolean {
+    const wasAway = (one: TrackedTask, other: TrackedTask): boolean =>
+      one.isCutOff || one.substitutes.has(other.task.id);
+    // The revisions before, on and after a trial have separate slots.
+    const isInOtherSet = [...(this.#staged.get(a.task.serviceId) ?? [])].some(
+      (version) => Math.sign(a.task.specVersion - version) !== Math.sign(b.task.specVersion - version),
+    );
+    // A removed slot may be refilled while its old task is still stopping.
+    const isRemoved = [a, b].some(({ task }) => task.desiredState === 'remove');
+    return !wasAway(a, b) && !wasAway(b, a) && !isInOtherSet && !isRemoved;
   }
 }
+
+/** A drain and a rollout can each add one task to a slot, of different revisions. */
+function surgeOf(started: TrackedTask, others: readonly TrackedTask[]): number {
+  const all = [started, ...others];
+  const versions = new Set(all.map(({ task }) => task.specVersion));
+  return versions.size > 1 && all.some(({ isLeaving }) => isLeaving) ? 2 : 1;
+}
+
+const isReady = (node: Node | undefined): boolean => node?.status.state === 'ready';
 
 function keyOf(task: Task): string {
   return `${task.serviceId}/${task.targetTaskId ?? slotOrNodeOf(task)}`;
 }
 
-function isStartFirst(service: Service): boolean {
-  return (
-    service.prefersStartFirst === true ||
-    service.spec.update?.order === 'start-first' ||
-    service.spec.rollback?.order === 'start-first'
-  );
+/** A service with a domain defaults to start-first. Drains and moves follow the update order, also after a rollback. */
+function isStartFirst({ spec, updateStatus }: Pick<Service, 'spec' | 'updateStatus'>): boolean {
+  const hasDomain = Object.keys(spec.labels ?? {}).some((key) => key.startsWith('skep.domain'));
+  const policies =
+    updateStatus?.state.startsWith('rollback') === true ? [spec.update, spec.rollback] : [spec.update];
+  return policies.some((policy) => (policy?.order ?? (hasDomain ? 'start-first' : '')) === 'start-first');
 }

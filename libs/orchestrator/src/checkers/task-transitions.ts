@@ -1,6 +1,7 @@
-import { TASK_STATE_ORDER, isLostTask } from '@skep/model';
+import { TASK_STATE_ORDER } from '@skep/model';
 import type { StoreEvent } from '@skep/store';
 
+import { isLost } from './observations.ts';
 import { Violation } from './violation.ts';
 
 /** Invariant: a task's current and desired states are monotonic, except for an adoption, and its node never changes. */
@@ -16,7 +17,7 @@ export function checkTaskTransitions(events: readonly StoreEvent[]): void {
     if (TASK_STATE_ORDER[after.status.state] < TASK_STATE_ORDER[before.status.state]) {
       fail(`went back from ${before.status.state} to ${after.status.state}`);
     }
-    if (TASK_STATE_ORDER[after.desiredState] < TASK_STATE_ORDER[before.desiredState] && !isLostTask(before)) {
+    if (TASK_STATE_ORDER[after.desiredState] < TASK_STATE_ORDER[before.desiredState] && !isLost(before)) {
       fail(`has the desired state ${after.desiredState} after ${before.desiredState}`);
     }
     if (before.nodeId !== undefined && before.nodeId !== after.nodeId) {

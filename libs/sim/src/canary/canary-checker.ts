@@ -1,10 +1,10 @@
-import { isRollbackRollout, type Service, type StagedUpdate } from '@skep/model';
-import { Violation } from '@skep/orchestrator/checkers';
+import type { Service, StagedUpdate } from '@skep/model';
+import { Violation, isWanted, pendingStageOf, taskSetOf } from '@skep/orchestrator/checkers';
 import type { ReadTx } from '@skep/store';
 import type { WireEndpoint } from '@skep/wire';
 
 import type { ProxyAssignment, Response } from '../proxy/sim-proxy.ts';
-import { MIN_REQUESTS, STEP_MS, imageOf, isGood, replicasOf, type App } from './canary-specs.ts';
+import { MIN_REQUESTS, STEP_MS, imageOf, isGood, isStable, replicasOf, type App } from './canary-specs.ts';
 
 /** The share of a duration that a fast clock can leave out. */
 const DRIFT_SHARE = 0.15;
@@ -12,14 +12,15 @@ const DRIFT_SHARE = 0.15;
 /** One version on trial. */
 interface Trial {
   readonly image: string;
-  readonly liveImage: string;
+  /** The worst image among the live tasks. They are mixed after an unfinished rollback. */
+  liveImage: string;
   weight: number;
   weightSinceMs: number;
   /** Its responses without an error. */
   served: number;
   /** Whether a connection to one of its tasks has failed. The analysis rightly counts that as an error. */
   wasRefused: boolean;
-  /** Whether the live revision has failed a connection or had no task. Its latency may then be unknown. */
+  /** Whether the live revision has failed a connection, had no task or was bad too. Its latency may then be unknown. */
   wasLiveDown: boolean;
   isApproved: boolean;
 }
@@ -34,6 +35,8 @@ export class CanaryChecker {
   readonly #tasks = new Map<string, { readonly image: string; readonly specVersion: number }>();
   /** After the latest committed entry. */
   service: Service | undefined;
+  /** The replica count that users have requested for the live revision. */
+  liveReplicas = 0;
 
   constructor(app: App) {
     this.app = app;
@@ -41,7 +44,7 @@ export class CanaryChecker {
 
   /** The record of an update that has not switched yet. */
   get stage(): StagedUpdate | undefined {
-    return stageOf(this.service);
+    return pendingStageOf(this.service);
   }
 
   /** The revision that must serve. */
@@ -100,6 +103,20 @@ export class CanaryChecker {
   }
 
   onApplied(tx: ReadTx, nowMs: number): void {
+    this.#trackService(tx, nowMs);
+    const trial = this.#trials.get(this.stage?.specVersion ?? 0);
+    if (trial !== undefined) {
+      const images = tx
+        .tasksByService(this.app.name)
+        .filter((task) => isWanted(task) && taskSetOf(this.service, task) === 'live')
+        .map(({ spec }) => spec.container.image);
+      const worst = images.find((image) => !isStable(image)) ?? images.find((image) => !isGood(image));
+      trial.liveImage = worst ?? images[0] ?? trial.liveImage;
+      trial.wasLiveDown ||= !isGood(trial.liveImage);
+    }
+  }
+
+  #trackService(tx: ReadTx, nowMs: number): void {
     const [before, after] = [this.service, tx.get('service', this.app.name)];
     const liveImage = this.liveImage;
     this.service = after;
@@ -109,16 +126,18 @@ export class CanaryChecker {
     if (before === undefined || after === undefined || before === after) {
       return;
     }
-    const stage = stageOf(after);
+    const stage = pendingStageOf(after);
     if (stage !== undefined && !this.#trials.has(stage.specVersion)) {
       const facts = { served: 0, wasRefused: false, wasLiveDown: false, isApproved: false };
-      const images = {
-        image: imageOf(after),
-        liveImage: after.lastGood ? imageOf(after.lastGood) : liveImage,
-      };
+      const images = { image: imageOf(after), liveImage };
       this.#trials.set(stage.specVersion, { ...facts, ...images, weight: 0, weightSinceMs: nowMs });
     }
-    const trial = this.#trials.get(stageOf(before)?.specVersion ?? 0);
+    const isScaled =
+      after.specVersion === before.specVersion && replicasOf(after.spec) !== replicasOf(before.spec);
+    if (stage === undefined || isScaled) {
+      this.liveReplicas = replicasOf(after.spec);
+    }
+    const trial = this.#trials.get(pendingStageOf(before)?.specVersion ?? 0);
     if (after.specVersion !== before.specVersion) {
       this.#onReplaced(before, after, trial);
     } else if (trial !== undefined && after.stagedUpdate?.weight !== trial.weight) {
@@ -127,9 +146,9 @@ export class CanaryChecker {
   }
 
   #onReplaced(before: Service, after: Service, trial: Trial | undefined): void {
-    const { failure } = after.updateStatus ?? {};
+    const { failure, state = '' } = after.updateStatus ?? {};
     const isSwitchBack = before.stagedUpdate?.weight === 100 && after.stagedUpdate?.weight === 0;
-    this.figures.switchBacks += Number(isSwitchBack && isRollbackRollout(after));
+    this.figures.switchBacks += Number(isSwitchBack && state.startsWith('rollback'));
     if (trial !== undefined && failure?.cause === 'canary') {
       this.figures.canaryAborts += 1;
       if (isGood(trial.image) && !trial.wasRefused) {
@@ -158,9 +177,8 @@ export class CanaryChecker {
     }
   }
 
-  #checkAnalysis({ image, liveImage, served, wasLiveDown }: Trial, passed: number, text: string): void {
-    const isWorse =
-      /-(?:errors|hangs)$/.test(image) || (image.endsWith('-lags') && isGood(liveImage) && !wasLiveDown);
+  #checkAnalysis({ image, served, wasLiveDown }: Trial, passed: number, text: string): void {
+    const isWorse = /-(?:errors|hangs)$/.test(image) || (image.endsWith('-lags') && !wasLiveDown);
     if (isWorse && passed > 0) {
       this.#fail('badRevisionStaysOut', text);
     }
@@ -188,12 +206,4 @@ export class CanaryChecker {
   #fail(property: string, text: string): never {
     throw new Violation(`anytime_${property}`, `${this.app.name}: ${text}`);
   }
-}
-
-/** Does not use `activeStageOf`, which is under test. */
-function stageOf(service: Service | undefined): StagedUpdate | undefined {
-  const stage = service?.stagedUpdate;
-  return stage !== undefined && stage.specVersion === service?.specVersion && stage.weight < 100
-    ? stage
-    : undefined;
 }

@@ -1,6 +1,7 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { CanaryController } from '@skep/controlplane/canary';
-import { isServingTask, isUpdatePaused, isUpdateUnfinished, type Service, type Task } from '@skep/model';
+import { isUpdatePaused, isUpdateUnfinished, type Service, type Task } from '@skep/model';
+import { isShownRunning, pendingStageOf } from '@skep/orchestrator/checkers';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
   createService,
@@ -32,7 +33,6 @@ import {
   imageOf,
   isGood,
   isStable,
-  replicasOf,
   responseOf,
   specOf,
   type Release,
@@ -140,7 +140,7 @@ class CanaryExtension implements WorldExtension {
         ? createService(tx, spec, { newId: () => name })
         : updateService(tx, { service: name, spec });
     // Nothing is known to serve, so the update is a rolling one.
-    if (service.lastGood === undefined) {
+    if (pendingStageOf(service) === undefined && !tx.tasksByService(name).some(isShownRunning)) {
       checker.release(imageOf(service));
     }
     return imageOf(service);
@@ -264,11 +264,11 @@ class CanaryExtension implements WorldExtension {
     }
   }
 
-  #isLiveSetComplete({ app, service }: CanaryChecker): boolean {
+  #isLiveSetComplete({ app, service, liveReplicas }: CanaryChecker): boolean {
     const tx = this.#context.world.leader?.manager.plane?.replica.store.view();
     const isLive = (task: Task): boolean =>
       task.specVersion !== service?.specVersion &&
-      isServingTask(task) &&
+      isShownRunning(task) &&
       this.#containers.get(task.id)?.state === 'running';
     const slots = new Set(
       tx
@@ -276,7 +276,7 @@ class CanaryExtension implements WorldExtension {
         .filter(isLive)
         .map(({ slot }) => slot),
     );
-    return service?.lastGood !== undefined && slots.size >= replicasOf(service.lastGood.spec);
+    return slots.size >= liveReplicas;
   }
 
   get figures(): Record<string, number> {

@@ -1,13 +1,5 @@
-import {
-  compareTaskStates,
-  constraintSubject,
-  constraintsOf,
-  isLostTask,
-  matchesConstraint,
-  slotOrNodeOf,
-  type Task,
-} from '@skep/model';
-import { Violation } from '@skep/orchestrator/checkers';
+import { compareTaskStates, slotOrNodeOf, type Task } from '@skep/model';
+import { Violation, desiredStateOf, isKept, meetsConstraints } from '@skep/orchestrator/checkers';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { isHealthy, type SimContainer } from '../swarm/sim-engine.ts';
@@ -19,12 +11,12 @@ interface TrackedTask {
   container?: SimContainer;
   /** The position of its container in the order of all starts. */
   startOrder?: number;
+  /** The ID of the task that a rebalance has started in its place. */
+  movedTo?: string | undefined;
   /** Set once the control plane has decided to stop the task for good. */
   verdict?: Violation | 'justified' | undefined;
 }
 
-const isKept = (task: Task | undefined): boolean =>
-  task !== undefined && (compareTaskStates(task.desiredState, 'running') <= 0 || isLostTask(task));
 const hasStartedBefore = (a: TrackedTask, b: TrackedTask): boolean =>
   (a.startOrder ?? 0) < (b.startOrder ?? 0);
 const slotOf = (task: Task): string => `${task.serviceId}/${slotOrNodeOf(task)}/${String(task.jobIteration)}`;
@@ -33,7 +25,7 @@ const describe = (task: Task): string =>
 
 /**
  * anytime_healthyTaskStays: a healthy container is stopped only if a user asked for it, or its replacement serves.
- * {@link RolloutStops} has the exceptions for rollouts, and {@link isHandedOver} those for other stop-first replacements.
+ * {@link RolloutStops} has the exceptions for rollouts, and `#isHandedOver` those for other stop-first replacements.
  * anytime_originalIsKept: after a short interruption the replacement is stopped, not the original.
  *
  * A stop is judged when it is committed, because it can reach the node much later. It fails the run when an engine
@@ -80,10 +72,20 @@ export class AnytimeHealthyTaskStays {
         this.#tasks.set(event.id, { ...this.#tasks.get(event.id), task: event.new });
       }
     }
+    this.#trackMoves(tx);
     for (const event of events) {
       const tracked = this.#tasks.get(event.id);
       if (event.kind === 'task' && tracked !== undefined && !isKept(event.new)) {
         tracked.verdict ??= this.#judge(tx, tracked);
+      }
+    }
+  }
+
+  #trackMoves(tx: ReadTx): void {
+    for (const { taskId, newTaskId } of tx.cluster()?.rebalance?.run?.moves ?? []) {
+      const tracked = this.#tasks.get(taskId);
+      if (tracked !== undefined) {
+        tracked.movedTo = newTaskId ?? tracked.movedTo;
       }
     }
   }
@@ -124,12 +126,13 @@ export class AnytimeHealthyTaskStays {
     }
     // The stop of a sidecar's target is judged instead.
     const followsTarget = task.targetTaskId !== undefined && !isKept(tx.get('task', task.targetTaskId));
-    if (followsTarget || isHandedOver(tx, task)) {
-      return 'justified';
-    }
     const slot = [...this.#tasks.values()].filter(
       (each) => slotOf(each.task) === slotOf(task) && this.#rollouts.canReplace(task, each.task),
     );
+    const successors = slot.slice(slot.indexOf(tracked) + 1).map((each) => each.task);
+    if (followsTarget || successors.some((each) => this.#isHandedOver(tx, tracked, each))) {
+      return 'justified';
+    }
     const substitute = slot.find((each) => each !== tracked && isServing(tx, each));
     if (substitute === undefined) {
       return new Violation(
@@ -143,9 +146,7 @@ export class AnytimeHealthyTaskStays {
       slot.indexOf(tracked) < slot.indexOf(substitute) &&
       hasStartedBefore(tracked, substitute);
     const isMoved =
-      slot.some((each) => isSuccessorOf(task, each.task)) ||
-      isExcluded(tx, task) ||
-      this.#rollouts.isOutdated(task);
+      tracked.movedTo !== undefined || this.#isExcluded(tx, task) || this.#rollouts.isOutdated(task);
     return this.#areAbsencesShort && isOriginal && !isMoved && substitute.task.status.state !== 'complete'
       ? new Violation(
           'anytime_originalIsKept',
@@ -153,33 +154,26 @@ export class AnytimeHealthyTaskStays {
         )
       : 'justified';
   }
-}
 
-/** Whether the node of a task does not match its constraints. Only then does a replacement take precedence over it. */
-function isExcluded(tx: ReadTx, { nodeId = '', spec }: Task): boolean {
-  const node = tx.get('node', nodeId);
-  return (
-    node !== undefined &&
-    constraintsOf(spec.placement).some((each) => !matchesConstraint(each, constraintSubject(node)))
-  );
-}
+  /** Whether the node of a task does not match its constraints, or did not when its stop was planned. */
+  #isExcluded(tx: ReadTx, task: Task): boolean {
+    const node = tx.get('node', task.nodeId ?? '');
+    return (node !== undefined && !meetsConstraints(task.spec, node)) || this.#rollouts.wasExcluded(task);
+  }
 
-/** Whether a task was created for a rebalance of another one, or because the node of that one has stopped matching. */
-const isSuccessorOf = (old: Task, task: Task): boolean =>
-  task.replaces === old.id ||
-  (old.status.reason?.code === 'sched.constraint' && (task.generation ?? 0) > (old.generation ?? 0));
-
-/** Whether the replacement of a stop-first task was prepared, and only waits for this stop. */
-function isHandedOver(tx: ReadTx, old: Task): boolean {
-  const service = tx.get('service', old.serviceId);
-  const isPrepared = (task: Task): boolean =>
-    task.desiredState === 'ready' && compareTaskStates(task.status.state, 'ready') >= 0;
-  // A rebalance follows the update order, also after a rollback.
-  const stopsFirst = ({ replaces }: Task): boolean =>
-    service !== undefined && mustStopFirst(replaces === old.id ? { spec: service.spec } : service);
-  return tx
-    .tasksBySlot(old.serviceId, old.slot)
-    .some((task) => isSuccessorOf(old, task) && stopsFirst(task) && isPrepared(task));
+  /** Whether a moved or excluded stop-first task has a successor that is prepared, and only waits for this stop. */
+  #isHandedOver(tx: ReadTx, { task, movedTo }: TrackedTask, successor: Task): boolean {
+    const service = tx.get('service', task.serviceId);
+    const isPrepared =
+      desiredStateOf(successor) === 'ready' && compareTaskStates(successor.status.state, 'ready') >= 0;
+    if (service === undefined || !isPrepared) {
+      return false;
+    }
+    // A rebalance follows the update order, also after a rollback.
+    return movedTo === successor.id
+      ? mustStopFirst({ spec: service.spec })
+      : this.#isExcluded(tx, task) && mustStopFirst(service);
+  }
 }
 
 /** Whether a task serves, or has completed its job. The leader cannot know of an exit that has not been reported yet. */
@@ -190,8 +184,7 @@ function isServing(tx: ReadTx, { task, container }: TrackedTask): boolean {
     task.specVersion === tx.get('service', task.serviceId)?.specVersion;
   const hasCompleted = (task.jobIteration !== undefined || isOneShot) && state === 'complete';
   const isExitUnreported = container?.state === 'exited' && state === 'running';
-  return (
-    hasCompleted ||
-    (tx.get('task', task.id)?.desiredState === 'running' && (isHealthy(container) || isExitUnreported))
-  );
+  const stored = tx.get('task', task.id);
+  const isStarted = stored !== undefined && desiredStateOf(stored) === 'running';
+  return hasCompleted || (isStarted && (isHealthy(container) || isExitUnreported));
 }

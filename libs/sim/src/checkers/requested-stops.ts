@@ -1,27 +1,21 @@
-import {
-  isLostTask,
-  isRunSkipped,
-  isServingTask,
-  isSuspended,
-  isTransferActive,
-  type Service,
-  type Task,
-} from '@skep/model';
+import { hasExited, isTransferActive, type Service, type Task } from '@skep/model';
+import { isLost, isShownRunning } from '@skep/orchestrator/checkers';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
-import { allowsNode, isInSameSet } from './rollout-stops.ts';
+import { allowsNode, isInSameSet, mustStopFirst } from './rollout-stops.ts';
 
 const replicasOf = (service: Pick<Service, 'spec'> | undefined): number =>
   service?.spec.mode.type === 'replicated' ? service.spec.mode.replicas : 0;
 
-/** During a staged update, the live set has the count of the last good revision if that is higher. */
+/** During a staged update, the live set can be larger than the new revision, so any new count can reduce it. */
 function isScaledDown(before: Service | undefined, after: Service | undefined): boolean {
-  const isStaged = before?.stagedUpdate !== undefined;
-  return (
-    replicasOf(after) < replicasOf(before) ||
-    (isStaged && replicasOf(after?.lastGood ?? after) < replicasOf(before.lastGood ?? before))
-  );
+  const change = replicasOf(after) - replicasOf(before);
+  return change < 0 || (change > 0 && before?.stagedUpdate !== undefined);
 }
+
+/** Whether a rollback has restored a migration without running it. */
+export const isSkippedByRollback = ({ skippedRun, specVersion }: Service): boolean =>
+  skippedRun?.specVersion === specVersion;
 
 /**
  * Tracks the tasks that users have asked to stop, directly or through a policy. A request stays valid after the user has
@@ -39,7 +33,9 @@ export class RequestedStops {
   onApplied(tx: ReadTx, events: readonly StoreEvent[]): void {
     for (const event of events) {
       const tasks = affectedTasks(tx, event);
-      tasks.filter((task) => isStopRequested(tx, task)).forEach(({ id }) => this.add(id));
+      const task = event.kind === 'task' ? event.new : undefined;
+      const siblings = task === undefined ? [] : tx.tasksBySlot(task.serviceId, task.slot);
+      [...tasks, ...siblings].filter((each) => isStopRequested(tx, each)).forEach(({ id }) => this.add(id));
       const isSurplus =
         event.kind === 'task' &&
         (event.new?.slot ?? 0) > replicasOf(tx.get('service', event.new?.serviceId ?? ''));
@@ -84,15 +80,34 @@ function isStopRequested(tx: ReadTx, task: Task): boolean {
   if (
     service === undefined ||
     service.pendingDelete === true ||
-    isSuspended(service) ||
-    isRunSkipped(service)
+    (service.stopped ?? service.sleeping) !== undefined ||
+    isSkippedByRollback(service)
   ) {
     return true;
   }
   const isRestored = tx.cluster()?.recovery !== undefined && task.spec.container.mounts !== undefined;
-  const isDrained = tx.get('node', task.nodeId ?? '')?.spec.availability === 'drain';
-  const isExcluded = isLostTask(task) && isExcludedForGood(tx, service, task);
+  const isDrained =
+    tx.get('node', task.nodeId ?? '')?.spec.availability === 'drain' && !awaitsReplacement(tx, service, task);
+  const isExcluded = isLost(task) && isExcludedForGood(tx, service, task);
   return isDrained || isExcluded || isRunCancelled(service, task) || isVolumeMoving(tx, task) || isRestored;
+}
+
+/** With start-first, a drain waits until the replacement runs, has failed or fits on no node. No run reaches its timeout. */
+function awaitsReplacement(tx: ReadTx, service: Service, task: Task): boolean {
+  const { spec, specVersion, updateStatus } = service;
+  const startsFirst =
+    spec.mode.type === 'replicated' &&
+    (spec.task.restart?.condition ?? 'any') === 'any' &&
+    ![service, { spec }].some(mustStopFirst);
+  const isSettled =
+    task.specVersion === specVersion && (updateStatus?.state ?? 'completed').endsWith('completed');
+  const isServing = task.status.state === 'running' && task.status.readiness !== 'failing' && !isLost(task);
+  const endsWait = ({ id, status }: Task): boolean =>
+    id !== task.id &&
+    (status.state === 'running' ||
+      hasExited({ status }) ||
+      (status.state === 'pending' && status.err !== undefined));
+  return startsFirst && isSettled && isServing && !tx.tasksBySlot(service.id, task.slot).some(endsWait);
 }
 
 /** Whether a constraint excludes the node of a lost task, and either needed no rollout or was rolled out without that task. */
@@ -104,7 +119,7 @@ function isExcludedForGood(
   const isRolledOut = (): boolean =>
     updateStatus?.completedAtMs !== undefined &&
     updateStatus.failedSlots === undefined &&
-    tx.tasksByService(id).some((each) => each.specVersion === specVersion && isServingTask(each));
+    tx.tasksByService(id).some((each) => each.specVersion === specVersion && isShownRunning(each));
   return !allowsNode(spec, task.nodeId) && (task.specVersion === specVersion || isRolledOut());
 }
 

@@ -1,15 +1,21 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
   AT_MOST_ONCE_LABEL,
-  isLostTask,
-  isUpdatePaused,
   slotOrNodeOf,
+  type Node,
   type Service,
   type ServiceSpec,
   type Task,
 } from '@skep/model';
-import { isReadyTask } from '@skep/model/readiness-check';
-import { activeStageOf, liveTasksOf, taskRoleOf } from '@skep/model/staged-update';
+import {
+  isLost,
+  isShownReady,
+  isShownRunning,
+  isWanted,
+  meetsConstraints,
+  pendingStageOf,
+  taskSetOf,
+} from '@skep/orchestrator/checkers';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { SimContainer } from '../swarm/sim-engine.ts';
@@ -18,6 +24,7 @@ import type { SimContainer } from '../swarm/sim-engine.ts';
 interface ServiceView {
   readonly service: Service;
   readonly tasks: readonly Task[];
+  readonly nodes: readonly Node[];
 }
 
 /** Evaluates the constraints of the workloads. They compare a node's ID, or its zone, which has the same value. */
@@ -27,9 +34,13 @@ export function allowsNode({ task }: ServiceSpec, nodeId: string | undefined): b
   );
 }
 
-/** A staged update has up to three sets of tasks, each with its own slots. */
 export const isInSameSet = (service: Service | undefined, a: Task, b: Task): boolean =>
-  service === undefined || taskRoleOf(service, a) === taskRoleOf(service, b);
+  taskSetOf(service, a) === taskSetOf(service, b);
+
+const liveTasksOf = (service: Service, tasks: readonly Task[]): Task[] =>
+  tasks.filter((task) => taskSetOf(service, task) === 'live');
+
+const isPaused = ({ updateStatus }: Service): boolean => updateStatus?.state.endsWith('paused') === true;
 
 /** Whether the policy, a volume or a label forbids that an old task and its replacement overlap. */
 export function mustStopFirst({ spec, updateStatus }: Pick<Service, 'spec' | 'updateStatus'>): boolean {
@@ -52,9 +63,10 @@ export class RolloutStops {
   readonly #prepared = new Set<string>();
 
   onPass(tx: WriteTx): void {
+    const nodes = [...tx.list('node')];
     const views = tx
       .list('service')
-      .map((service) => ({ service, tasks: [...tx.tasksByService(service.id)] }));
+      .map((service) => ({ service, nodes, tasks: [...tx.tasksByService(service.id)] }));
     this.#passes.set(tx.nowMs, views);
   }
 
@@ -65,9 +77,13 @@ export class RolloutStops {
   /** Whether a task that has just been stopped is of a revision that the service is leaving. */
   isOutdated(stopped: Task): boolean {
     const service = this.#viewOf(stopped)?.service;
-    return (
-      service !== undefined && (isUpdatePaused(service) || !isDeepEqual(stopped.spec, service.spec.task))
-    );
+    return service !== undefined && (isPaused(service) || !isDeepEqual(stopped.spec, service.spec.task));
+  }
+
+  /** Whether the node of a task that has just been stopped did not match the task's constraints. */
+  wasExcluded(stopped: Task): boolean {
+    const node = this.#viewOf(stopped)?.nodes.find(({ id }) => id === stopped.nodeId);
+    return node !== undefined && !meetsConstraints(stopped.spec, node);
   }
 
   /** Whether another task of its slot can replace a task that has just been stopped. */
@@ -78,7 +94,7 @@ export class RolloutStops {
   /** Call it with the state in which the stop is committed. */
   covers(tx: ReadTx, stopped: Task): boolean {
     const view = this.#viewOf(stopped);
-    if (view !== undefined && taskRoleOf(view.service, stopped) === 'spare') {
+    if (view !== undefined && taskSetOf(view.service, stopped) === 'spare') {
       return isSpareUnneeded(tx, stopped, view);
     }
     if (view === undefined || !this.isOutdated(stopped)) {
@@ -91,19 +107,19 @@ export class RolloutStops {
       return true;
     }
     // Until the switch, a task on trial replaces nothing.
-    if (activeStageOf(service) !== undefined) {
+    if (pendingStageOf(service) !== undefined) {
       return false;
     }
     const replacements = liveTasksOf(service, tasks).filter(
       (task) => task.id !== stopped.id && this.#prepared.has(task.id) && isOfCurrentSpec(task, service),
     );
     if (service.spec.mode.type === 'global' && !allowsNode(service.spec, stopped.nodeId)) {
-      return replacements.some(isReadyTask);
+      return replacements.some(isShownReady);
     }
     return replacements.some(
       (task) =>
         slotOrNodeOf(task) === slotOrNodeOf(stopped) &&
-        (isReadyTask(task) || (mustStopFirst(service) && isReadyToStart(task, stopped.updatedAtMs))),
+        (isShownReady(task) || (mustStopFirst(service) && isReadyToStart(task, stopped.updatedAtMs))),
     );
   }
 
@@ -118,17 +134,17 @@ function isSpareUnneeded(tx: ReadTx, stopped: Task, { service, tasks }: ServiceV
   const isKept = specVersion === service.specVersion && stopped.updatedAtMs < keepUntilMs;
   const before = tasks.find(({ id }) => id === stopped.id);
   // A task that was lost before it became a spare one has been replaced.
-  const isServing = before?.status.state === 'running' && before.desiredState === 'running';
+  const isServing = before !== undefined && isShownRunning(before);
   // The same pass can adopt a lost task.
-  const adopted = tasks.filter(isLostTask).flatMap(({ id }) => tx.get('task', id) ?? []);
-  return !isServing || (!isKept && liveTasksOf(service, [...tasks, ...adopted]).some(isReadyTask));
+  const adopted = tasks.filter(isLost).flatMap(({ id }) => tx.get('task', id) ?? []);
+  return !isServing || (!isKept && liveTasksOf(service, [...tasks, ...adopted]).some(isShownReady));
 }
 
 const isOfCurrentSpec = (task: Task, { spec }: Service): boolean =>
   isDeepEqual(task.spec.container, spec.task.container) && allowsNode(spec, task.nodeId);
 
 const isOfFailedRelease = (task: Task, service: Service): boolean =>
-  service.updateStatus?.failure !== undefined && isUpdatePaused(service) && isOfCurrentSpec(task, service);
+  service.updateStatus?.failure !== undefined && isPaused(service) && isOfCurrentSpec(task, service);
 
-const isReadyToStart = ({ status, desiredState, startAfterMs = 0 }: Task, nowMs: number): boolean =>
-  status.state === 'ready' && ['ready', 'running'].includes(desiredState) && startAfterMs <= nowMs;
+const isReadyToStart = (task: Task, nowMs: number): boolean =>
+  task.status.state === 'ready' && isWanted(task) && (task.startAfterMs ?? 0) <= nowMs;

@@ -1,5 +1,4 @@
 import {
-  isLostTask,
   isStatusStale,
   AT_MOST_ONCE_LABEL,
   type Task,
@@ -7,6 +6,7 @@ import {
   type Mount,
   type ServiceSpec,
 } from '@skep/model';
+import { desiredStateOf, isLost, isWanted } from '@skep/orchestrator/checkers';
 import { failOverNodes } from '@skep/orchestrator/control/node-failover';
 import { restartService, createService } from '@skep/orchestrator/control/service';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
@@ -165,8 +165,12 @@ export class AvailabilityExtension implements WorldExtension {
   }
 
   #onTask(before: Task, task: Task): void {
-    this.#figures.adoptedTasks += Number(isLostTask(before) && task.desiredState === 'running');
-    if (before.desiredState !== 'running' || task.desiredState === 'running' || !isStatusStale(task.status)) {
+    this.#figures.adoptedTasks += Number(isLost(before) && desiredStateOf(task) === 'running');
+    if (
+      desiredStateOf(before) !== 'running' ||
+      isWanted(task) ||
+      !(isLost(task) || isStatusStale(task.status))
+    ) {
       return;
     }
     this.#figures.lostTasks += 1;
@@ -198,8 +202,15 @@ export class AvailabilityExtension implements WorldExtension {
 
 /** Planted bug: the tasks of a node that is down are stopped for good. */
 function plantedLoopTx(plant: Plant | undefined, tx: WriteTx): WriteTx {
-  const patch: WriteTx['patch'] = (kind, id, fields, options) =>
-    tx.patch(kind, id, 'lostAtMs' in fields ? { ...fields, lostAtMs: undefined } : fields, options);
+  const patch: WriteTx['patch'] = (kind, id, fields, options) => {
+    const isLoss = 'lostAtMs' in fields && fields.lostAtMs !== undefined;
+    return tx.patch(
+      kind,
+      id,
+      isLoss ? { ...fields, lostAtMs: undefined, desiredState: 'shutdown' } : fields,
+      options,
+    );
+  };
   return plant === 'stopLostTasks' ? withOverrides(tx, { patch }) : tx;
 }
 

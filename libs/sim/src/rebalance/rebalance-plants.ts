@@ -24,7 +24,7 @@ const DISTORTIONS: Readonly<Partial<Record<Plant, Distortion>>> = {
   moveStopsFirst: [
     'task',
     (task: Task) =>
-      task.replaces === undefined
+      task.startedAtMs !== undefined
         ? task
         : { ...task, startedAtMs: -1e9, status: { ...task.status, state: 'running' } },
   ],

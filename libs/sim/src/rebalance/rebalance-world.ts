@@ -3,8 +3,8 @@ import { RebalanceController } from '@skep/controlplane/rebalance';
 import type { Prng } from '@skep/kernel';
 import { compareTaskStates, type Mount, type Task } from '@skep/model';
 import type { RebalanceRun, RebalanceSettings } from '@skep/model/rebalance';
-import { isActive, rebalanceStateOf } from '@skep/orchestrator';
-import { Violation } from '@skep/orchestrator/checkers';
+import { rebalanceStateOf } from '@skep/orchestrator';
+import { Violation, desiredStateOf, isKept, isWanted } from '@skep/orchestrator/checkers';
 import { updateNode } from '@skep/orchestrator/control/node';
 import { cancelRebalance, startRebalance } from '@skep/orchestrator/control/rebalance';
 import { createService } from '@skep/orchestrator/control/service';
@@ -120,7 +120,11 @@ class RebalanceExtension implements WorldExtension {
       if (event.kind === 'task' && event.new !== undefined) {
         if (event.old === undefined) {
           this.#checkStart(tx, event.new, run);
-        } else if (event.old.desiredState === 'running' && event.new.desiredState === 'shutdown') {
+        } else if (
+          desiredStateOf(event.old) === 'running' &&
+          event.new.desiredState === 'shutdown' &&
+          !isKept(event.new)
+        ) {
           this.#checkStop(tx, event.new);
           this.#checkExclusion(tx, event.new);
         }
@@ -129,14 +133,15 @@ class RebalanceExtension implements WorldExtension {
     this.#run = run;
   }
 
-  #checkStart(tx: ReadTx, { id, replaces }: Task, run: RebalanceRun | undefined): void {
-    if (replaces === undefined) {
+  #checkStart(tx: ReadTx, { id }: Task, run: RebalanceRun | undefined): void {
+    const movedId = run?.moves.find(({ newTaskId }) => newTaskId === id)?.taskId;
+    if (movedId === undefined) {
       return;
     }
     this.figures.movesStarted += 1;
     this.figures.automaticMoves += Number(run?.isAutomatic === true);
-    if ((tx.get('task', replaces)?.spec.container.mounts ?? []).length > 0) {
-      throw new Violation('anytime_dataBoundTaskStays', `task ${id} replaces ${replaces}, which has data`);
+    if ((tx.get('task', movedId)?.spec.container.mounts ?? []).length > 0) {
+      throw new Violation('anytime_dataBoundTaskStays', `task ${id} replaces ${movedId}, which has data`);
     }
     const inFlight =
       run?.moves.filter(({ state }) => state === 'starting' || state === 'stopping').length ?? 0;
@@ -190,7 +195,7 @@ function hasReplacement(tx: ReadTx, serviceId: string, slot: number): boolean {
   const state = tx.get('service', serviceId)?.spec.update?.order === 'start-first' ? 'running' : 'ready';
   return tx
     .tasksBySlot(serviceId, slot)
-    .some((task) => isActive(task) && compareTaskStates(task.status.state, state) >= 0);
+    .some((task) => isWanted(task) && compareTaskStates(task.status.state, state) >= 0);
 }
 
 function setTier(nodeIds: readonly string[], tier: string): Command {

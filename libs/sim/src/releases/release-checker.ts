@@ -1,18 +1,8 @@
-import {
-  blockingPreStart,
-  hasExited,
-  isLostTask,
-  isRunSkipped,
-  isServingTask,
-  isUpdating,
-  slotOrNodeOf,
-  type Service,
-  type ServiceSpec,
-  type Task,
-} from '@skep/model';
-import { Violation } from '@skep/orchestrator/checkers';
+import { hasExited, slotOrNodeOf, type Service, type ServiceSpec, type Task } from '@skep/model';
+import { Violation, desiredStateOf, isLost, isShownRunning } from '@skep/orchestrator/checkers';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
+import { isSkippedByRollback } from '../checkers/requested-stops.ts';
 import { allowsNode, mustStopFirst } from '../checkers/rollout-stops.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import { isHealthy, type SimContainer } from '../swarm/sim-engine.ts';
@@ -28,12 +18,19 @@ const isCrashing = (image: string): boolean => image.startsWith('abort:');
 const isRollback = ({ updateStatus }: Service): boolean =>
   updateStatus?.state.startsWith('rollback') === true || updateStatus?.isRevisionRollback === true;
 
+const waitsForMigration = ({ waitingFor, preStart }: Service): boolean =>
+  waitingFor !== undefined ||
+  (preStart !== undefined && preStart.state !== 'succeeded' && preStart.isAbandoned !== true);
+
+export const isUpdating = ({ updateStatus }: Service): boolean =>
+  updateStatus?.state === 'updating' || updateStatus?.state === 'rollback_started';
+
 export const hasPassedMonitor = ({ startedAtMs = Infinity, endedAtMs }: Task, nowMs: number): boolean =>
   (endedAtMs ?? nowMs) - startedAtMs >= MONITOR_MS;
 
 /**
  * Checks the releases of one application. It derives which revisions are good from containers and task states, and never
- * reads `lastGood` or `priorGood`.
+ * reads the leader's own record of them.
  */
 export class ReleaseChecker {
   readonly app: App;
@@ -97,7 +94,11 @@ export class ReleaseChecker {
       this.#service = service;
       // A migration that was rolled back blocks only the rollouts that began before.
       const migration = tx.get('service', migrationOf(this.app));
-      if (migration !== undefined && isRunSkipped(migration) && migration.specVersion < service.specVersion) {
+      if (
+        migration !== undefined &&
+        isSkippedByRollback(migration) &&
+        migration.specVersion < service.specVersion
+      ) {
         this.#waived.add(imageOf(service.spec));
       }
     }
@@ -124,10 +125,7 @@ export class ReleaseChecker {
     if (specVersion !== before?.specVersion) {
       this.#onRevision(service, before, tasks);
     }
-    if (
-      this.#rollbackVersions.has(specVersion) &&
-      (service.waitingFor ?? blockingPreStart(service)) !== undefined
-    ) {
+    if (this.#rollbackVersions.has(specVersion) && waitsForMigration(service)) {
       throw this.#violation('anytime_rollbackDoesNotWait', 'waits for a migration after a rollback');
     }
     if (before !== undefined && isUpdating(before) && updateStatus?.state !== before.updateStatus?.state) {
@@ -136,7 +134,7 @@ export class ReleaseChecker {
   }
 
   #onRevision(service: Service, before: Service | undefined, tasks: readonly Task[]): void {
-    this.#isColdStart = service.stopped !== undefined || !tasks.some(isServingTask);
+    this.#isColdStart = service.stopped !== undefined || !tasks.some(isShownRunning);
     if (isRollback(service)) {
       this.#onRollback(service);
     }
@@ -147,8 +145,8 @@ export class ReleaseChecker {
 
   #onOutcome({ spec, updateStatus, updatedAtMs }: Service, tasks: readonly Task[]): void {
     this.figures.failedReleases += Number(updateStatus?.failure !== undefined);
-    const serving = tasks.filter((task) => task.desiredState === 'running');
-    const isComplete = updateStatus?.completedAtMs !== undefined && serving.every(isServingTask);
+    const serving = tasks.filter((task) => desiredStateOf(task) === 'running');
+    const isComplete = updateStatus?.completedAtMs !== undefined && serving.every(isShownRunning);
     if (
       isComplete &&
       serving.some((task) => hasPassedMonitor(task, updatedAtMs)) &&
@@ -197,8 +195,8 @@ export class ReleaseChecker {
     // An adopted task of an earlier revision keeps its slot until a rollout reaches it.
     if (
       this.#service?.id === task.serviceId &&
-      isServingTask(task) &&
-      isLostTask(this.#tasks.get(task.id) ?? task)
+      isShownRunning(task) &&
+      isLost(this.#tasks.get(task.id) ?? task)
     ) {
       this.#candidates.push({ ...this.#service.spec, task: task.spec });
     }
@@ -271,7 +269,7 @@ export class ReleaseChecker {
       return undefined;
     }
     // A task gets traffic only once the leader knows that it runs.
-    const healthy = this.#healthy(served).filter((task) => isServingTask(this.#tasks.get(task.id) ?? task));
+    const healthy = this.#healthy(served).filter((task) => isShownRunning(this.#tasks.get(task.id) ?? task));
     const text = `${this.app.name} has ${String(healthy.length)} good replicas; its release ${imageOf(service.spec)} is ${service.updateStatus?.state ?? 'deployed'}`;
     return served.some((spec) => this.#fills({ ...spec, mode: service.spec.mode }, healthy))
       ? undefined

@@ -1,4 +1,4 @@
-import { isUpdating, rollbackTarget } from '@skep/model';
+import { rollbackTarget } from '@skep/model';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
   removeService,
@@ -17,7 +17,7 @@ import type { SimContainer } from '../swarm/sim-engine.ts';
 import type { ExtensionContext } from '../swarm/swarm-world.ts';
 import { send, setAvailability, temporarily, type Steps } from '../swarm/user-steps.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
-import { ReleaseChecker, hasPassedMonitor } from './release-checker.ts';
+import { ReleaseChecker, hasPassedMonitor, isUpdating } from './release-checker.ts';
 import { plantedLoopTx } from './release-plants.ts';
 import { deploy, drawApp, drawGoodRelease, drawRelease, migrationOf, tagOf } from './release-specs.ts';
 

@@ -1,6 +1,5 @@
 import { sidecarNetwork, type ServiceSpec, type Task } from '@skep/model';
-import { isActive } from '@skep/orchestrator';
-import { Violation } from '@skep/orchestrator/checkers';
+import { Violation, isWanted } from '@skep/orchestrator/checkers';
 import {
   createService,
   removeService,
@@ -75,10 +74,10 @@ class SidecarExtension implements WorldExtension {
         this.#tasks.set(event.id, event.new);
       }
     }
-    const active = tx.sidecarsOf(TARGET).flatMap(({ id }) => tx.tasksByService(id).filter(isActive));
+    const active = tx.sidecarsOf(TARGET).flatMap(({ id }) => tx.tasksByService(id).filter(isWanted));
     for (const { id, targetTaskId = '' } of active) {
       const target = tx.get('task', targetTaskId);
-      if (target === undefined || !isActive(target)) {
+      if (target === undefined || !isWanted(target)) {
         throw new Violation(
           'anytime_sidecarStopsWithTarget',
           `task ${id} is active after ${targetTaskId} was stopped`,

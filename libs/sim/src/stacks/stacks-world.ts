@@ -7,7 +7,7 @@ import {
   type ServiceSpec,
   type Task,
 } from '@skep/model';
-import { Violation } from '@skep/orchestrator/checkers';
+import { Violation, desiredStateOf, isLost } from '@skep/orchestrator/checkers';
 import { createService, restartService, scaleService } from '@skep/orchestrator/control/service';
 import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
@@ -129,8 +129,8 @@ class StacksExtension implements WorldExtension {
     if (
       isStopped &&
       !this.#racedWithStop(task) &&
-      task.desiredState === 'running' &&
-      before?.desiredState !== 'running'
+      desiredStateOf(task) === 'running' &&
+      (before && desiredStateOf(before)) !== 'running'
     ) {
       throw new Violation(
         'anytime_stoppedStackStartsNothing',
@@ -147,7 +147,7 @@ class StacksExtension implements WorldExtension {
       readyNodeIds.includes(nodeId) &&
       task.updatedAtMs - updatedAtMs < 60_000;
     // The cluster has already withdrawn the traffic of a lost task.
-    const wasLost = before?.lostAtMs !== undefined;
+    const wasLost = before !== undefined && isLost(before);
     if (isStopped && !wasLost && task.serviceName === 'pg' && tx.tasksByService('web').some(isServing)) {
       throw new Violation(
         'anytime_dependentsStopFirst',
