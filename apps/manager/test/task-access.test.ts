@@ -58,6 +58,9 @@ beforeEach(async () => {
     };
     tx.create('task', { ...task, id: 't1', slot: 1 });
     tx.create('task', { ...task, id: 't2', slot: 2, spec: { ...spec, networks: [{ target: 'host' }] } });
+    const starting = { ...status, state: 'starting', container: { containerId: 'c4' } } as const;
+    tx.create('task', { ...task, id: 't4', slot: 4, status: starting });
+    tx.create('task', { ...task, id: 't5', slot: 5, status: { ...starting, state: 'ready' } });
     const actor = { name: 'user:ada', from: '192.0.2.1', via: 'cli' } as const;
     const oneOff = { serviceId: 'svc', actor, env: ['PASSWORD=PLANTED'] };
     tx.create('task', { ...task, id: 't3', serviceId: 't3', slot: 1, oneOff });
@@ -108,6 +111,21 @@ test('forwarding to a task on the host network requires host.network', async () 
   await forward('t2');
   await until(() => requests.length === 1);
   expect(requests).toMatchObject([{ open: { taskId: 't2', allowsHostNetwork: true } }]);
+});
+
+test.each([
+  ['exec', { cmd: ['sh'], tty: false }],
+  ['port-forward', { port: 80 }],
+])('%s reaches a task that waits for its checks, but not one that has not started', async (path, frame) => {
+  const open = async (taskId: string) => {
+    const socket = await server.socket(`/tasks/${taskId}/${path}`, await server.bearer('deployer')).open();
+    socket.send({ t: 'start', ...frame });
+    return socket;
+  };
+  expect(await (await open('t5')).frame('err')).toMatchObject({ code: 'failed_precondition' });
+  await open('t4');
+  await until(() => requests.length === 1);
+  expect(JSON.stringify(requests)).toContain('"taskId":"t4"');
 });
 
 test('a forwarded connection ends with its token', async () => {

@@ -14,6 +14,16 @@ export function passesReadiness({
   );
 }
 
+/**
+ * Whether a shell, a port forward or a copy can reach a task's container. A task stays `starting` until its checks pass,
+ * which is when a user needs that most.
+ */
+export function isTaskEnterable({ status }: Pick<Task, 'status'>): boolean {
+  return (
+    status.state === 'running' || (status.state === 'starting' && status.container?.containerId !== undefined)
+  );
+}
+
 /** Whether a running task is neither ready nor a standby. */
 export function isFailingReadiness({ status }: Pick<Task, 'status'>): boolean {
   return status.readiness === 'failing';

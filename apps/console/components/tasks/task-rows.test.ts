@@ -19,6 +19,13 @@ test('keeps the tasks of a service together, and lists ended tasks last', () => 
   expect(sorted.toReversed().toSorted(compareTasks)).toEqual(sorted);
 });
 
+test('allows a shell in a task that waits for its checks', () => {
+  const starting = task('web', 1, 'starting');
+  const status = { ...starting.status, container: { containerId: 'c' } };
+  expect(shellBlocker(starting, node('ready'))).toBe('shellNeedsRunning');
+  expect(shellBlocker({ ...starting, status }, node('ready'))).toBeUndefined();
+});
+
 test.each([
   ['running', 'ready', 10, undefined],
   ['running', 'down', 50, 'shellNeedsNode'],

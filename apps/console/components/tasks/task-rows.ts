@@ -1,3 +1,4 @@
+import { isTaskEnterable } from '@skep/model/task-readiness';
 import { isEnded, taskState } from '@skep/reasons';
 
 import type { NodeRow, TaskRow } from '../../live/rows.ts';
@@ -26,7 +27,7 @@ export function shellBlocker(
   task: TaskRow,
   node: NodeRow | undefined,
 ): 'shellNeedsRunning' | 'shellNeedsNode' | undefined {
-  if (task.status.state !== 'running') {
+  if (!isTaskEnterable(task)) {
     return 'shellNeedsRunning';
   }
   return isUnknown(task, node) ? 'shellNeedsNode' : undefined;

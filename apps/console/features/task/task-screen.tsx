@@ -5,6 +5,7 @@ import { useSearchParams } from 'next/navigation';
 import { useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { isTaskEnterable } from '@skep/model/task-readiness';
 import { isEnded } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
@@ -138,7 +139,7 @@ function TaskPage({ task, isGone, tab, children }: TaskPageProps) {
     label: t('onMap'),
     onSelect: () => navigate(routes.map({ q: `id:${task.id}` })),
   };
-  useShortcuts({ x: () => task.status.state === 'running' && shell.onSelect() });
+  useShortcuts({ x: () => isTaskEnterable(task) && shell.onSelect() });
   return (
     <Page
       title={name}
@@ -222,14 +223,14 @@ function ShellTab({ task, name }: { readonly task: TaskRow; readonly name: strin
   const t = useTranslations('terminal');
   const blocked = useBlocked('task.exec');
   const replacement = useTasksOf('service', task.serviceId).find(
-    (each) => each.slot === task.slot && each.id !== task.id && each.status.state === 'running',
+    (each) => each.slot === task.slot && each.id !== task.id && isTaskEnterable(each),
   );
   // The terminal stays visible after the task ends, so that its last output can be read.
   const [wasRunning, setWasRunning] = useState(false);
-  if (task.status.state === 'running' && !wasRunning) {
+  if (isTaskEnterable(task) && !wasRunning) {
     setWasRunning(true);
   }
-  if (task.status.state !== 'running' && !wasRunning) {
+  if (!isTaskEnterable(task) && !wasRunning) {
     return (
       <Empty
         title={t('needsRunning')}

@@ -3,6 +3,7 @@ import { WebSocketGateway } from '@nestjs/websockets';
 import { SOCKETS } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock } from '@skep/kernel';
+import { isTaskEnterable } from '@skep/model/task-readiness';
 import { resolveTask } from '@skep/orchestrator/control/resolve';
 
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
@@ -32,7 +33,7 @@ export class ExecGateway extends BaseExecGateway {
     const ref = connection.params['task'] ?? '';
     const task = this.controlPlane.view((tx) => resolveTask(tx, ref));
     // A resuming client still receives the last output of a shell that ended with its task.
-    if (task.status.state !== 'running' && frame.resume === undefined) {
+    if (!isTaskEnterable(task) && frame.resume === undefined) {
       throw new SwarmError(
         'failed_precondition',
         `task ${task.id} is not running; its state is ${task.status.state}`,

@@ -3,6 +3,7 @@ import { SubscribeMessage, WebSocketGateway } from '@nestjs/websockets';
 import { PortForwardStartFrame, SOCKETS, holdsHostRight } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
+import { isTaskEnterable } from '@skep/model/task-readiness';
 
 import { hostPermissionsOf } from '../access/authorization.ts';
 import { HostsService } from '../agents/hosts.service.ts';
@@ -43,7 +44,7 @@ export class PortForwardGateway extends TerminalGateway {
   async #open(connection: Connection, port: number): Promise<OpenedExec> {
     const found = this.hosts.view((tx) => findTaskHost(tx, connection.params['task'] ?? ''));
     const { task, host } = found;
-    if (task.status.state !== 'running') {
+    if (!isTaskEnterable(task)) {
       throw new SwarmError(
         'failed_precondition',
         `task ${task.id} is not running; its state is ${task.status.state}`,

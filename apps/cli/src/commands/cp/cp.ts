@@ -13,7 +13,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { note } from '../../terminal/output.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
 import type { Command } from '../command.ts';
-import { matchingTasks } from '../task/matching-tasks.ts';
+import { matchingTasks, preferRunning } from '../task/matching-tasks.ts';
 import { namesDirectory, parseLocation, planCopy } from './copy-plan.ts';
 import { packLocal } from './local-archive.ts';
 import { LocalExtractor } from './local-extractor.ts';
@@ -88,7 +88,7 @@ async function findOneTask(connection: Connection, name: string): Promise<string
   const all = (await matchingTasks(connection, name)).filter(
     ({ status }) => status.container?.containerId !== undefined,
   );
-  const running = all.filter(({ status }) => status.state === 'running');
+  const running = preferRunning(all);
   const started = all.filter(({ startedAtMs }) => startedAtMs !== undefined);
   const last = (started.length > 0 ? started : all).filter(
     (task, index, tasks) =>

@@ -9,7 +9,7 @@ import type { Task } from '@skep/model';
 import type { Connection } from '../../connection/connection.ts';
 import { note, print } from '../../terminal/output.ts';
 import type { Command } from '../command.ts';
-import { matchingTasks } from '../task/matching-tasks.ts';
+import { matchingTasks, preferRunning } from '../task/matching-tasks.ts';
 import { openTunnel, relayTunnel } from './tunnel.ts';
 
 /** How long a new connection waits for a leader election or a replacement task. */
@@ -90,9 +90,9 @@ async function listen(server: Server, address: string, { local, remote }: PortMa
 const titleOf = ({ serviceName, slot, id }: Task): string => `${serviceName}.${slot > 0 ? String(slot) : id}`;
 
 async function findRunningTask(connection: Connection, name: string, preferredId?: string): Promise<Task> {
-  const running = (await matchingTasks(connection, name)).filter(
-    ({ status, desiredState }) =>
-      status.state === 'running' && !['shutdown', 'remove'].includes(desiredState),
+  const tasks = await matchingTasks(connection, name);
+  const running = preferRunning(
+    tasks.filter(({ desiredState }) => !['shutdown', 'remove'].includes(desiredState)),
   );
   const task = running.find(({ id }) => id === preferredId) ?? running[0];
   if (task === undefined) {

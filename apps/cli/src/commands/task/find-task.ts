@@ -1,11 +1,13 @@
 import type { TaskView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
+import { isTaskEnterable } from '@skep/model/task-readiness';
 
 import type { Connection } from '../../connection/connection.ts';
 import { qualify } from '../../connection/project.ts';
 
 /**
  * Finds a task by ID, ID prefix, slot name (`web.1`) or service name (its first task).
+ * `isRunning` requires a container that runs, and prefers a task that has passed its checks.
  * @throws SwarmError `not_found` if none matches.
  */
 export async function findTask(
@@ -14,9 +16,13 @@ export async function findTask(
   { isRunning }: { readonly isRunning: boolean },
 ): Promise<TaskView> {
   const qualified = qualify(connection, name);
-  const { items } = await connection.client.call('listTasks', {
-    query: isRunning ? { state: ['running'] } : {},
+  const page = await connection.client.call('listTasks', {
+    query: isRunning ? { state: ['running', 'starting'] } : {},
   });
+  const isStarting = ({ status }: TaskView): number => Number(status.state === 'starting');
+  const items = isRunning
+    ? page.items.filter(isTaskEnterable).sort((a, b) => isStarting(a) - isStarting(b))
+    : page.items;
   const found =
     items.find(({ id }) => id === name) ??
     items.find(({ id }) => name.length >= 4 && id.startsWith(name)) ??

@@ -1,5 +1,6 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
+import { isTaskEnterable } from '@skep/model/task-readiness';
 
 import type { Connection } from '../../connection/connection.ts';
 import { qualify } from '../../connection/project.ts';
@@ -32,4 +33,10 @@ export async function matchingTasks(connection: Connection, name: string): Promi
       : error;
   });
   return [task];
+}
+
+/** Returns the running tasks, or if there is none, those whose container runs but has not passed its checks yet. */
+export function preferRunning<T extends Task>(tasks: readonly T[]): T[] {
+  const running = tasks.filter(({ status }) => status.state === 'running');
+  return running.length > 0 ? running : tasks.filter(isTaskEnterable);
 }

@@ -1,5 +1,6 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { isClientRun, originServiceIdOf, type Task } from '@skep/model';
+import { isTaskEnterable } from '@skep/model/task-readiness';
 import { preStartTasksOf } from '@skep/orchestrator';
 import type { StoreEvent } from '@skep/store';
 
@@ -66,7 +67,7 @@ export class LeaderStreams {
     const task = this.#task(request.taskId);
     // A client that resumes an exec session gets its remaining output, even if the task has ended.
     const mayHaveEnded = request.shell?.resume !== undefined;
-    if (task.nodeId === undefined || (task.status.state !== 'running' && !mayHaveEnded)) {
+    if (task.nodeId === undefined || (!isTaskEnterable(task) && !mayHaveEnded)) {
       throw new SwarmError(
         'failed_precondition',
         `task ${task.id} is ${task.status.state}; commands can only run in running tasks`,
