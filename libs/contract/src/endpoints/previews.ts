@@ -12,6 +12,8 @@ const PreviewView = z.strictObject({
   state: PreviewState,
   /** Present if its services sleep until the next request. */
   isSleeping: z.boolean().optional(),
+  /** Present if it is live, but a service lacks healthy tasks. `error` has the reason. */
+  isDegraded: z.boolean().optional(),
   /** The commit that was deployed last. It differs from `commit` while a newer one waits or has failed. */
   deployedCommit: z.string().optional(),
   /** Absent until it is deployed, and if no service has a domain. */

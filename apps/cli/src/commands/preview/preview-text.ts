@@ -15,8 +15,12 @@ const STATES: Readonly<Record<PreviewState, string>> = {
   removed: 'removed',
 };
 
-export const stateText = ({ state, isSleeping }: PreviewView): string =>
-  state === 'live' && isSleeping === true ? 'sleeping' : STATES[state];
+export function stateText({ state, isSleeping, isDegraded }: PreviewView): string {
+  if (isDegraded === true) {
+    return 'degraded';
+  }
+  return state === 'live' && isSleeping === true ? 'sleeping' : STATES[state];
+}
 
 function sourceText({ pullRequest, branch }: PreviewView): string {
   const fork = pullRequest?.isFork === true ? ` (fork of ${pullRequest.author})` : '';

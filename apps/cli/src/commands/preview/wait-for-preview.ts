@@ -31,7 +31,7 @@ export async function waitForPreview(
     shown = line;
   };
   const startedMs = performance.now();
-  const { name, state, url, error } = await pollUntilDone<PreviewView>({
+  const { name, state, isDegraded, url, error } = await pollUntilDone<PreviewView>({
     check: async () => {
       const { items } = await client.call('listPreviews', { params: { stack } });
       const item = items.find((each) => each.name === changed.name) ?? { ...changed, state: 'removed' };
@@ -55,6 +55,9 @@ export async function waitForPreview(
       'failed_precondition',
       `preview ${name} is not live: ${remedy ?? 'it has changed in the meantime'}`,
     );
+  }
+  if (isDegraded === true) {
+    throw new SwarmError('failed_precondition', `preview ${name} is degraded: ${error ?? ''}`);
   }
   print(url ?? name);
 }

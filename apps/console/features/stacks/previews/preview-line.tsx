@@ -23,13 +23,14 @@ import { useProjects } from '../../session/session.tsx';
 import { SHORT_COMMIT } from '../git/sync-banner.tsx';
 import { webUrlOf, type PreviewSettings } from './preview-form.ts';
 
-const STYLES: Readonly<Record<PreviewView['state'] | 'sleeping', Omit<ViewState, 'label'>>> = {
+const STYLES: Readonly<Record<PreviewView['state'] | 'sleeping' | 'degraded', Omit<ViewState, 'label'>>> = {
   awaitingApproval: { family: 'warn', glyph: 'attention' },
   queued: { family: 'wait', glyph: 'pending' },
   seeding: { family: 'go', glyph: 'starting' },
   deploying: { family: 'go', glyph: 'starting' },
   live: { family: 'ok', glyph: 'running' },
   sleeping: { family: 'off', glyph: 'paused' },
+  degraded: { family: 'warn', glyph: 'attention' },
   failed: { family: 'bad', glyph: 'failed' },
   removing: { family: 'off', glyph: 'stopped' },
   removed: { family: 'off', glyph: 'stopped' },
@@ -63,7 +64,8 @@ export function PreviewLine(props: PreviewProps) {
   const { item, settings } = props;
   const { pullRequest, branch, state, isSleeping = false, error } = item;
   const t = useTranslations('previews');
-  const shown = state === 'live' && isSleeping ? 'sleeping' : state;
+  const healthy = state === 'live' && isSleeping ? 'sleeping' : state;
+  const shown = item.isDegraded === true ? 'degraded' : healthy;
   return (
     <li className="flex flex-wrap items-start gap-x-4 gap-y-1 border-t border-line/60 py-2 last:pb-0">
       <StateBadge state={{ ...STYLES[shown], label: `preview.${shown}` }} className="min-h-6 lg:w-48" />

@@ -4,7 +4,15 @@ import type { BodyOf, PreviewsView, RequestOf, ResponseOf } from '@skep/contract
 import type { ControlPlane } from '@skep/controlplane';
 import type { GitOpsPorts } from '@skep/controlplane/gitops';
 import { encryptCredentials } from '@skep/controlplane/notifications';
-import { SwarmError, defined, isSwarmError, newObjectId, present, type RandomBytes } from '@skep/kernel';
+import {
+  SwarmError,
+  defined,
+  isSwarmError,
+  newObjectId,
+  present,
+  type Clock,
+  type RandomBytes,
+} from '@skep/kernel';
 import type { Preview, PreviewOptions, PreviewSettings, StackGit } from '@skep/model';
 import { invalidField } from '@skep/orchestrator/control/env';
 import { PREVIEW_USER, generatedPasswordOf } from '@skep/orchestrator/control/previews/preview-access';
@@ -24,7 +32,7 @@ import { completeState, type ReadTx, type WriteTx } from '@skep/store';
 import { resolvesWithin } from '@skep/io/timers';
 import { assertPermission, grantsOf } from '../../access/authorization.ts';
 import { Writer } from '../../audit/writer.ts';
-import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
+import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toPreviewView, toPreviewsView } from '../../views/preview-views.ts';
@@ -45,6 +53,7 @@ export class PreviewsController {
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
     @Inject(GIT_OPS_PORTS) private readonly git: GitOpsPorts<Caller>,
     @Inject(PREVIEWS) private readonly previews: Previews,
+    @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
   @Handles('listPreviews')
@@ -202,7 +211,10 @@ export class PreviewsController {
       (tx) => change(tx, { source, preview }),
     );
     this.previews.current?.wake();
-    return { rev, item: this.controlPlane.view((tx) => toPreviewView(completeState(tx), value)) };
+    return {
+      rev,
+      item: this.controlPlane.view((tx) => toPreviewView(completeState(tx), value, this.clock.nowMs())),
+    };
   }
 
   /** A slow Git server does not fail the request. Its result appears later. */
@@ -214,7 +226,12 @@ export class PreviewsController {
   #view(ref: string): PreviewsView {
     return this.controlPlane.view((tx) => {
       const { name } = resolveStack(tx, ref);
-      return toPreviewsView(completeState(tx), name, this.previews.current?.healthOf(name));
+      return toPreviewsView(
+        completeState(tx),
+        name,
+        this.previews.current?.healthOf(name),
+        this.clock.nowMs(),
+      );
     });
   }
 }

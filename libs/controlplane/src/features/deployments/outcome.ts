@@ -78,7 +78,7 @@ export function failureMessage(message: string): string {
 export const phaseOf = ({ isMigration }: Pick<PendingService, 'isMigration'>): 'migration' | 'rollout' =>
   isMigration === true ? 'migration' : 'rollout';
 
-export const describe = (finding: Reason): string => explainReason(finding, readerFor('en')).headline;
+export const describeReason = (finding: Reason): string => explainReason(finding, readerFor('en')).headline;
 
 export function failed(
   { spec }: Service,
@@ -115,7 +115,7 @@ export function untilDeadline(
   if (nowMs < deadlineAtMs) {
     return { state: 'inProgress', phase, waitsFor, deadlineAtMs, changesAtMs: deadlineAtMs };
   }
-  const reason = cause === undefined ? '' : `: ${describe(cause)}`;
+  const reason = cause === undefined ? '' : `: ${describeReason(cause)}`;
   const message = `no progress for ${formatDurationMs(limitMs)}${reason}`;
   return failed(service, phase, { message, taskId, isOverdue: true });
 }

@@ -16,7 +16,7 @@ import { dependencyReason, failedSlots, isOfCurrentRun, pausedBy, summarise } fr
 
 import {
   FIRST_PASS_MS,
-  describe,
+  describeReason,
   failed,
   phaseOf,
   untilDeadline,
@@ -151,7 +151,7 @@ export function dependencyOutcome(
     // The change may have repaired the dependency.
     return nowMs >= changedAtMs && nowMs < changedAtMs + FIRST_PASS_MS
       ? { ...wait, changesAtMs: changedAtMs + FIRST_PASS_MS }
-      : withoutPhase(failed(service, phase, { message: describe(cause) }));
+      : withoutPhase(failed(service, phase, { message: describeReason(cause) }));
   }
   const stall = { waitsFor: wait.waitsFor, cause, progressAtMs: 0, defaultMs: DEFAULT_DEADLINE_MS.long };
   return isUpdating(service)

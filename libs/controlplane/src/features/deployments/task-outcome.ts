@@ -13,7 +13,7 @@ import {
 
 import {
   FIRST_PASS_MS,
-  describe,
+  describeReason,
   failed,
   untilDeadline,
   type Observation,
@@ -68,7 +68,7 @@ function unservedOutcome(goal: TaskGoal, observation: Observation, summary: Serv
   // The tasks of a good revision may have recovered from a crash loop that began before the change.
   const mayHaveRecovered = isProved && current.every(({ status }) => status.state === 'running');
   if (goal.hasFailedSlots || hasGivenUp(service, summary) || (keepsFailing(summary) && !mayHaveRecovered)) {
-    const message = cause === undefined ? 'new tasks failed' : describe(cause);
+    const message = cause === undefined ? 'new tasks failed' : describeReason(cause);
     return failed(service, phase, { message, taskId: culprit?.id });
   }
   const volume = volumeWaitOf(current);
