@@ -3,7 +3,7 @@
 import { useEffect, useState } from 'react';
 
 /** Typical delay until a change appears in the history. */
-export const HISTORY_LAG_MS = 1_500;
+const HISTORY_LAG_MS = 1_500;
 
 /**
  * Returns true once `version` has been unchanged for the history lag. The history is written asynchronously, so callers

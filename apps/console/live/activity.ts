@@ -1,4 +1,6 @@
-import type { EventRow, ServiceRow } from './rows.ts';
+import { hasDeploymentEnded } from '@skep/model/current-deployment';
+
+import type { DeploymentRow, EventRow } from './rows.ts';
 
 /** The action prefixes of the activity feed: rollouts, failures, node changes and notifications. */
 export const ACTIVITY_ACTIONS = [
@@ -30,56 +32,29 @@ export function unseenCount(events: readonly EventRow[], seenIndex: number): num
   return seenIndex === 0 ? 0 : events.filter(({ logIndex }) => logIndex > seenIndex).length;
 }
 
-type Rollout = NonNullable<ServiceRow['updateStatus']>;
-type Rollouts = ReadonlyMap<string, Rollout | undefined>;
+type Notice = Exclude<DeploymentRow['state'], 'inProgress' | 'superseded'> | DeploymentRow['waitsFor'];
 
-/** Returns the rollout status of each service by ID. */
-export function rolloutsOf(services: readonly ServiceRow[]): Rollouts {
-  return new Map(services.map(({ id, updateStatus }) => [id, updateStatus]));
+/** Returns the result of a deployment that has ended, or what it needs from a user. */
+export function noticeOf(deployment: DeploymentRow): Notice {
+  const { state, liveAtMs, waitsFor } = deployment;
+  if (liveAtMs !== undefined) {
+    return 'live';
+  }
+  return (state === 'failed' || state === 'rolledBack') && hasDeploymentEnded(deployment) ? state : waitsFor;
 }
 
-/** The event action that is recorded when a rollout reaches each state. */
-const END_ACTIONS: Readonly<Partial<Record<Rollout['state'], string>>> = {
-  completed: 'rollout.completed',
-  paused: 'rollout.paused',
-  rollback_started: 'rollout.rolled-back',
-  rollback_paused: 'rollout.paused',
-  rollback_completed: 'rollout.completed',
-};
-
-/** A rollout that has completed, paused or started to roll back. */
-export interface EndedRollout {
-  readonly service: string;
-  readonly action: string;
-  readonly startedAtMs: number;
-}
-
-/** Returns the rollouts that ended or paused since `before`. Ignores services that are not in `before`. */
-export function endedRollouts(before: Rollouts, current: Rollouts): readonly EndedRollout[] {
-  return [...current].flatMap(([service, rollout]) => {
-    const action = rollout === undefined ? undefined : END_ACTIONS[rollout.state];
-    if (rollout === undefined || action === undefined || !before.has(service)) {
-      return [];
-    }
-    const { state, startedAtMs } = rollout;
-    const previous = before.get(service);
-    const isSame = previous?.startedAtMs === startedAtMs;
-    // A resumed rollback is not a new rollback.
-    return isSame && (previous.state === state || state === 'rollback_started')
-      ? []
-      : [{ service, action, startedAtMs }];
+/** Returns the deployments that have ended, or have begun to wait for a user, since `before`. */
+export function newlyNoticed(
+  before: readonly DeploymentRow[],
+  current: readonly DeploymentRow[],
+): readonly DeploymentRow[] {
+  const known = new Map(before.map((row) => [row.id, noticeOf(row)]));
+  // The rows of the first load are not news.
+  const lastSequence = before.reduce((last, { sequence }) => Math.max(last, sequence), 0) || Infinity;
+  return current.filter((row) => {
+    const notice = noticeOf(row);
+    return (
+      notice !== undefined && (known.has(row.id) ? known.get(row.id) !== notice : row.sequence > lastSequence)
+    );
   });
-}
-
-/**
- * Finds the event for the end of a rollout in `events` (newest first). Returns `undefined` until it is recorded, and
- * ignores earlier rollouts.
- */
-export function findEndEvent(
-  { service, action, startedAtMs }: EndedRollout,
-  events: readonly EventRow[],
-): EventRow | undefined {
-  return events.find(
-    (event) => event.target.id === service && event.action === action && event.atMs >= startedAtMs,
-  );
 }

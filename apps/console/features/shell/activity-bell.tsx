@@ -11,7 +11,7 @@ import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
-import { useRolloutNotifications } from './use-rollout-notifications.ts';
+import { useDeploymentNotifications } from './use-deployment-notifications.ts';
 
 const loadDrawer = async () => (await import('./activity-drawer.tsx')).ActivityDrawer;
 const ActivityDrawer = lazyNamed(loadDrawer);
@@ -32,7 +32,7 @@ export function ActivityBell({ barEntry }: ActivityBellProps) {
   const { data } = useEventRows({ limit: EVENTS_LIMIT, action: ACTIVITY_ACTIONS, refreshMs: REFRESH_MS });
   const newest = data?.items[0]?.logIndex ?? 0;
   const isOpen = openedAt !== undefined;
-  useRolloutNotifications();
+  useDeploymentNotifications();
   useEffect(() => {
     if (newest > 0 && (isOpen || seenIndex === 0) && newest !== seenIndex) {
       setPreferences({ seenIndex: newest });

@@ -299,7 +299,5 @@ test('sends a browser notification for the user’s rollout while the tab is hid
   const body = { task: { container: { image: 'busybox:1.38' } } };
   await manager.admin.call('patchService', { ...clock, body });
   await manager.admin.call('pauseRollout', clock);
-  await expect
-    .poll(() => page.evaluate('window.told'))
-    .toEqual([expect.stringContaining('paused the update of clock')]);
+  await expect.poll(() => page.evaluate('window.told')).toEqual(['The deployment of clock is paused.']);
 });

@@ -4,11 +4,11 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceRevisionView } from '@skep/contract';
 import { liveTasksOf } from '@skep/model/staged-update';
-import type { ServiceSummary, ViewState } from '@skep/reasons';
+import type { ServiceSummary } from '@skep/reasons';
 
 import type { Domains } from '../../../api/use-domains.ts';
 import { useNow } from '../../../live/clock.ts';
-import { useNodeOf, useTasksOf } from '../../../live/live.tsx';
+import { useNodeOf, useRows, useTasksOf } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { useTaskState } from '../../../live/task-state.ts';
 import { taskHref } from '../../../navigation/routes.ts';
@@ -19,6 +19,7 @@ import { LiveRegion } from '../../../ui/status/live-region.tsx';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../../ui/status/state-badge.tsx';
 import { visibleStageOf } from '../traffic/stage.ts';
+import { endState } from './end-state.ts';
 import { RolloutControls } from './rollout-controls.tsx';
 import { RolloutLanes } from './rollout-lanes.tsx';
 import { rolloutReport, type RolloutReport } from './rollout-report.ts';
@@ -28,20 +29,6 @@ const StageStrip = lazyNamed(async () => (await import('../traffic/stage-strip.t
 
 /** How long a finished update stays visible. */
 const LINGER_MS = 60_000;
-
-/** Returns the final state of an update. Only an update without failures is a success. */
-function endState({ isRollback, isAutomatic, failure }: RolloutReport): ViewState {
-  if (isRollback) {
-    return {
-      family: 'warn',
-      glyph: 'rolled-back',
-      label: isAutomatic ? 'rollout.autoRolledBack' : 'rollout.rolledBack',
-    };
-  }
-  return failure === undefined
-    ? { family: 'ok', glyph: 'complete', label: 'rollout.completed' }
-    : { family: 'warn', glyph: 'attention', label: 'rollout.completedWithFailures' };
-}
 
 interface RolloutStripProps {
   readonly service: ServiceRow;
@@ -84,8 +71,10 @@ function Rollout({ service, summary, revisions, report, nowMs }: RolloutProps) {
   const stateOf = useTaskState();
   const { isRollback, isAutomatic, isFinished, done, fresh, failure } = report;
   const { startedAtMs = 0, completedAtMs = nowMs } = service.updateStatus ?? {};
-  // A successful update needs only its header.
-  const isSuccess = isFinished && endState(report).family === 'ok';
+  const deployments = useRows('deployments');
+  const result = isFinished ? endState(service, deployments) : undefined;
+  // An update without failures needs only its header.
+  const isSuccess = result?.family === 'ok' || result?.family === 'go';
   const counts = { done, total: summary.desired };
   const progress = t(isRollback ? 'rollbackProgress' : 'rolloutProgress', {
     ...counts,
@@ -100,7 +89,7 @@ function Rollout({ service, summary, revisions, report, nowMs }: RolloutProps) {
     <section aria-label={t('rollout')} className="rounded-md border border-line bg-surface">
       <header className="flex flex-wrap items-center gap-x-4 gap-y-2 px-4 py-2">
         <h2 className="font-semibold">{t('rollout')}</h2>
-        <StateBadge state={isFinished ? endState(report) : summary.state} />
+        <StateBadge state={result ?? summary.state} />
         <span className="text-muted figures">{progress}</span>
         <span className="flex-1" />
         {isFinished && isRollback ? null : <RolloutControls service={service} report={report} />}

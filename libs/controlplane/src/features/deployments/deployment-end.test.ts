@@ -7,6 +7,7 @@ import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
 import { stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
 
+import { conditionsOf } from '../notifications/testing/conditions-of.ts';
 import { StackCluster } from '../stacks/testing/stack-cluster.ts';
 import { serviceResult } from './service-result.ts';
 import { Fixture, spec } from './testing/fixture.ts';
@@ -38,7 +39,7 @@ describe('a failed deployment of a stack', () => {
   });
 
   test.each([{}, OWN])('ends when the whole stack is back (%j)', async (policy) => {
-    const { deployment, serving } = await firstEnd(
+    const { deployment, serving, cluster } = await firstEnd(
       file('web:1', 'worker:1', AUTOMATIC, policy),
       file('crash:2', 'worker:2', AUTOMATIC, policy),
     );
@@ -48,6 +49,8 @@ describe('a failed deployment of a stack', () => {
       failure: { service: 'shop_web' },
       rollback: { scope: 'stack', state: 'complete', toRevision: 1, deploymentId: expect.any(String) },
     });
+    const { conditions } = conditionsOf(cluster.view, cluster.nowMs);
+    expect(conditions.map(({ reason }) => reason.code)).toContain('deployment.undone');
   });
 
   test('ends when the service with its own policy is back, and the others stay', async () => {

@@ -95,13 +95,8 @@ function unreportedFailures(
       .filter(({ severity }) => severity === 'error')
       .map(({ reason }) => reason.params['deployment']),
   );
-  const undone = new Set(
-    deployments
-      .filter(({ trigger, by }) => trigger === 'rollback' && by === 'system')
-      .map(({ name, revision = 0 }) => `${name}/${String(revision - 1)}`),
-  );
-  return deployments.flatMap(({ id, name, stack, revision, failure, pending, endedAtMs }) => {
-    const isUndone = undone.has(`${name}/${String(revision)}`);
+  return deployments.flatMap(({ id, name, stack, revision, failure, rollback, pending, endedAtMs }) => {
+    const isUndone = rollback?.deploymentId !== undefined;
     const isCurrent = revision === undefined || pending !== undefined;
     if (failure === undefined || reported.has(id) || !(isCurrent || isUndone)) {
       return [];
