@@ -36,7 +36,7 @@ export function withRollback(deployment: Deployment, context: RollbackContext): 
 }
 
 function stackRollback(
-  { trigger, revision, rollback: stored }: Deployment,
+  { revision, rollback: stored }: Deployment,
   { stack, successor, isInterrupted }: RollbackContext,
 ): DeploymentRollback | undefined {
   const scope = 'stack';
@@ -51,7 +51,7 @@ function stackRollback(
   if (successor !== undefined || stack === undefined) {
     return known?.state === 'running' ? { scope, state: 'cancelled' } : known;
   }
-  const isDue = stack.revision === revision && trigger !== 'rollback' && rollsBackOnFailure(stack);
+  const isDue = stack.revision === revision && rollsBackOnFailure(stack);
   return isDue ? { scope, state: 'running' } : unrecordedRollback(stack, known, isInterrupted);
 }
 

@@ -47,20 +47,23 @@ export function stackRollbackTarget(stack: Pick<Stack, 'revision' | 'releases'>)
     : stack.releases.good.find(({ revision }) => revision !== stack.revision)?.revision;
 }
 
-/** Whether the entire stack rolls back if the deployment of its current revision fails. */
-export function rollsBackOnFailure({ failureAction, releases, incompleteDeploy }: Stack): boolean {
+/** Whether the entire stack rolls back if its current release fails. A rollback is never rolled back. */
+export function rollsBackOnFailure(stack: Stack): boolean {
+  const { failureAction, releases, incompleteDeploy } = stack;
+  const { state, isRollback } = currentReleaseOf(stack);
   return (
     failureAction === 'rollback' &&
+    state !== 'good' &&
+    isRollback !== true &&
     releases.good.length > 0 &&
     releases.rollbackError === undefined &&
     incompleteDeploy === undefined
   );
 }
 
-/** Returns the failed deployment of a stack that must roll back now. A rollback is never rolled back. */
+/** Returns the failed deployment of a stack that must roll back now. */
 export function failureToRollBack(tx: ReadTx, stack: Stack): Deployment | undefined {
-  const { state, isRollback } = currentReleaseOf(stack);
-  const isDue = state === 'failed' && isRollback !== true && rollsBackOnFailure(stack);
+  const isDue = currentReleaseOf(stack).state === 'failed' && rollsBackOnFailure(stack);
   return isDue ? failedDeploymentOf(tx, stack) : undefined;
 }
 
