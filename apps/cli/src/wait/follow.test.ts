@@ -103,6 +103,11 @@ test.each<[object, string | undefined]>([
   expect(await follow({ services, results })).toMatchObject({ code, polls: 2 });
 });
 
+test('a manager that lacks the route is not taken for a removal of the service', async () => {
+  const error = new SwarmError('not_found', 'unknown API route', { details: { reason: 'unknown_route' } });
+  expect((await follow({ results: [error] })).message).toBe(error.message);
+});
+
 const why = {
   code: 'service.unplaced',
   headline: 'No node satisfies the constraint.',
