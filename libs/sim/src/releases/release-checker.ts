@@ -6,7 +6,7 @@ import { isSkippedByRollback } from '../checkers/requested-stops.ts';
 import { allowsNode, mustStopFirst } from '../checkers/rollout-stops.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import { isHealthy, type SimContainer } from '../swarm/sim-engine.ts';
-import { MONITOR_MS, migrationOf, tagOf, type App } from './release-specs.ts';
+import { MONITOR_MS, isCrashing, migrationOf, tagOf, type App } from './release-specs.ts';
 
 /** The restart delay allows one task per second. */
 const HOT_LOOP = { tasks: 10, withinMs: 4_000 } as const;
@@ -14,7 +14,6 @@ const HOT_LOOP = { tasks: 10, withinMs: 4_000 } as const;
 const DEADLINE_SLACK_MS = 30_000;
 
 const imageOf = ({ task }: ServiceSpec): string => task.container.image;
-const isCrashing = (image: string): boolean => image.startsWith('abort:');
 const isRollback = ({ updateStatus }: Service): boolean =>
   updateStatus?.state.startsWith('rollback') === true || updateStatus?.isRevisionRollback === true;
 
@@ -42,8 +41,6 @@ export class ReleaseChecker {
   readonly #containers = new Map<SimContainer, Task>();
   /** The last live revision, and those that were deployed since. */
   #candidates: ServiceSpec[] = [];
-  /** Images that a task has run for the monitor period, as far as the leader knows. A crash can be reported late. */
-  readonly #monitored = new Set<string>();
   /** The image that the latest revision replaced by a rollback, if it had not failed yet. A second rollback restores it. */
   #undone: string | undefined;
   readonly #rollbackVersions = new Set<number>();
@@ -117,9 +114,6 @@ export class ReleaseChecker {
   #onService(service: Service, tasks: readonly Task[]): void {
     const { spec, specVersion, updateStatus, updatedAtMs } = service;
     const before = this.#service;
-    tasks
-      .filter((task) => hasPassedMonitor(task, updatedAtMs))
-      .forEach((task) => this.#monitored.add(task.spec.container.image));
     this.#candidates.push(spec);
     this.#step([specVersion, service.resumedAtMs, updateStatus?.resumedAtMs], updatedAtMs);
     if (specVersion !== before?.specVersion) {
@@ -174,7 +168,7 @@ export class ReleaseChecker {
     const image = imageOf(spec);
     return (
       this.#nodeIds.some((id) => allowsNode(spec, id)) &&
-      (!isCrashing(image) || this.#monitored.has(image) || image === this.#undone) &&
+      (!isCrashing(image) || image === this.#undone) &&
       [...this.#containers.keys()].some(
         (each) => each.image === image && (each.health ?? 'healthy') === 'healthy',
       )
@@ -188,9 +182,6 @@ export class ReleaseChecker {
     const key = [task.serviceName, slotOrNodeOf(task), task.specVersion].join('/');
     if (!this.#tasks.has(task.id)) {
       this.#onCreated(task, key, nowMs);
-    }
-    if (task.endedAtMs !== undefined && hasPassedMonitor(task, task.endedAtMs)) {
-      this.#monitored.add(task.spec.container.image);
     }
     // An adopted task of an earlier revision keeps its slot until a rollout reaches it.
     if (

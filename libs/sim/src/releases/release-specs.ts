@@ -49,6 +49,8 @@ export const migrationOf = ({ name }: App): string => `${name}-migrate`;
 /** Each release has its own tag. A later release has a higher one. */
 export const tagOf = (image: string): number => Number(/:(\d+)/.exec(image)?.[1]);
 
+export const isCrashing = (image: string): boolean => image.startsWith('abort:');
+
 export function drawApp(name: string, isProbed: boolean, random: Prng): App {
   return {
     name,
@@ -87,6 +89,7 @@ export function drawRelease(random: Prng, nodeIds: readonly string[]): Release {
     { image: 'absent' },
     { image: broken },
     { image: broken },
+    { image: 'abort' },
     { image: broken, constraints: move },
     { image, constraints: move },
     { image, constraints: ['node.id==gone'] },

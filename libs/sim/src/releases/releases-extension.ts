@@ -1,4 +1,5 @@
-import { rollbackTarget } from '@skep/model';
+import { recordServiceDeployment } from '@skep/controlplane/deployments';
+import { rollbackTarget, type Task } from '@skep/model';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
   removeService,
@@ -11,6 +12,7 @@ import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeAtMostOneRuns } from '../checkers/anytime-at-most-one-runs.ts';
+import { AnytimeReleaseIsMonitored } from '../checkers/anytime-release-is-monitored.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Command } from '../swarm/requests.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
@@ -19,7 +21,17 @@ import { send, setAvailability, temporarily, type Steps } from '../swarm/user-st
 import type { WorldExtension } from '../swarm/world-extension.ts';
 import { ReleaseChecker, hasPassedMonitor, isUpdating } from './release-checker.ts';
 import { plantedLoopTx } from './release-plants.ts';
-import { deploy, drawApp, drawGoodRelease, drawRelease, migrationOf, tagOf } from './release-specs.ts';
+import {
+  MONITOR_MS,
+  deploy,
+  drawApp,
+  drawGoodRelease,
+  drawRelease,
+  migrationOf,
+  tagOf,
+  type App,
+  type Release,
+} from './release-specs.ts';
 
 const NAMES = ['Mail', 'Forum', 'Wiki'];
 /** How many checks in a row must find all replicas. They span more than a monitor period and a restart. */
@@ -30,6 +42,8 @@ export class ReleasesExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #nodeIds: readonly string[];
   readonly #checkers: readonly ReleaseChecker[];
+  readonly #monitors = NAMES.map((name) => new AnytimeReleaseIsMonitored(name, MONITOR_MS));
+  readonly #recordsDeployments: boolean;
   /** The applications whose first revision has served. Nothing is promised before that. */
   readonly #established = new Set<ReleaseChecker>();
   readonly #atMostOne: AnytimeAtMostOneRuns;
@@ -37,9 +51,10 @@ export class ReleasesExtension implements WorldExtension {
   #faultsEndedMs: number | undefined;
   #isUpgrading = false;
 
-  constructor(context: ExtensionContext, { isProbed = false } = {}) {
+  constructor(context: ExtensionContext, { isProbed = false, recordsDeployments = false } = {}) {
     const apps = NAMES.map((name) => drawApp(name, isProbed, context.random));
     this.#context = context;
+    this.#recordsDeployments = recordsDeployments;
     this.#nodeIds = context.world.hosts.map(({ nodeId }) => nodeId);
     this.#checkers = apps.map((app) => new ReleaseChecker(app, this.#nodeIds));
     this.#atMostOne = new AnytimeAtMostOneRuns(
@@ -62,14 +77,40 @@ export class ReleasesExtension implements WorldExtension {
     const checker = random.pick(this.#checkers);
     const release = drawRelease(random, this.#nodeIds);
     const command: Command = random.chance(0.45)
-      ? (tx) => deploy(tx, checker.app, release)
+      ? (tx) => this.#release(tx, checker.app, release)
       : this.#drawOperation(checker);
     return (tx) => {
-      if (tx.tasksByService(checker.app.name).some((task) => hasPassedMonitor(task, tx.nowMs))) {
+      if (
+        tx
+          .tasksByService(checker.app.name)
+          .some((task) => hasPassedMonitor(task, tx.nowMs) && this.#hasRun(task))
+      ) {
         this.#established.add(checker);
       }
       return this.#established.has(checker) && command(tx);
     };
+  }
+
+  /** Whether the container of a task has been healthy for the monitor period, and still runs. */
+  #hasRun({ id }: Task): boolean {
+    const { hosts, queue } = this.#context.world;
+    return hosts
+      .flatMap(({ agent }) => agent.engine.running)
+      .some(
+        ({ taskId, healthySinceMs = Infinity }) =>
+          taskId === id && queue.nowMs - healthySinceMs >= MONITOR_MS,
+      );
+  }
+
+  #release(tx: WriteTx, app: App, release: Release): void {
+    const before = tx.get('service', app.name);
+    deploy(tx, app, release);
+    const after = tx.get('service', app.name);
+    if (this.#recordsDeployments && before !== undefined && after !== undefined) {
+      const actor = { name: 'user', from: 'sim', via: 'system' } as const;
+      const id = `${app.name}-${String(tx.logIndex)}`;
+      recordServiceDeployment(tx, { before, after }, { id, trigger: 'manual', actor });
+    }
   }
 
   #drawOperation({ app, live }: ReleaseChecker): Command {
@@ -107,17 +148,19 @@ export class ReleasesExtension implements WorldExtension {
   }
 
   loopTx(tx: WriteTx): WriteTx {
+    this.#monitors.forEach((monitor) => monitor.onPass(tx));
     return plantedLoopTx(this.#context.plant, tx);
   }
 
   onContainer(_host: number, container: SimContainer): void {
     this.#atMostOne.onContainer(container);
-    this.#checkers.forEach((checker) => checker.onContainer(container));
+    [...this.#checkers, ...this.#monitors].forEach((checker) => checker.onContainer(container));
   }
 
   onApplied(tx: ReadTx, { events }: AppliedEntry): void {
     this.#isUpgrading = (latestUpgrade(tx)?.state ?? 'done') !== 'done';
-    this.#checkers.forEach((checker) => checker.onApplied(tx, events, this.#context.world.queue.nowMs));
+    const { nowMs } = this.#context.world.queue;
+    [...this.#monitors, ...this.#checkers].forEach((checker) => checker.onApplied(tx, events, nowMs));
   }
 
   problem(): Problem | undefined {
@@ -144,7 +187,7 @@ export class ReleasesExtension implements WorldExtension {
     let tag = 0;
     yield* send(this.#context.world, (tx) => {
       tag = tx.logIndex;
-      deploy(tx, app, release);
+      this.#release(tx, app, release);
     });
     while (!checker.isLive || tagOf(checker.service?.spec.task.container.image ?? '') !== tag) {
       // A release waits for an earlier `pre_start` step. Without a short deadline, the user kills one that hangs.

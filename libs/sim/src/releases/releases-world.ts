@@ -1,11 +1,13 @@
 import type { Prng } from '@skep/kernel';
 
 import { AnytimeHealthyTaskStays } from '../checkers/anytime-healthy-task-stays.ts';
+import { DeploymentsExtension } from '../deployments/deployments-extension.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
 import type { Extensions } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
 import { OverloadExtension } from './overload-extension.ts';
 import { ReleasesExtension } from './releases-extension.ts';
+import { SilenceExtension } from './silence-extension.ts';
 
 /** A small cluster. Some runs leave time for a rollout to end, and others interrupt most of them. */
 export function drawReleasesScenario(random: Prng): SwarmScenario {
@@ -36,11 +38,14 @@ function stopChecker(): WorldExtension {
 
 export const RELEASE_WORLD_EXTENSIONS: Extensions = {
   stops: stopChecker,
-  releases: (context) => new ReleasesExtension(context),
+  releases: (context) => new ReleasesExtension(context, { recordsDeployments: true }),
+  deployments: () => new DeploymentsExtension(),
+  silences: (context) => new SilenceExtension(context),
 };
 
 export const READINESS_WORLD_EXTENSIONS: Extensions = {
   stops: stopChecker,
   releases: (context) => new ReleasesExtension(context, { isProbed: true }),
+  silences: (context) => new SilenceExtension(context),
   overloads: (context) => new OverloadExtension(context),
 };

@@ -43,6 +43,9 @@ export interface SimContainer {
   isOomKilled: boolean;
   isKilled?: boolean;
   health: Health | undefined;
+  /** The simulated time at which it started or, with a health check, became healthy. */
+  healthySinceMs?: number;
+  endedMs?: number;
   /** Its readiness check fails for a reason that a restart would not remove. */
   isOverloaded?: boolean;
   waiting: (() => void)[];
@@ -316,18 +319,22 @@ export class SimEngine {
 
   #checkHealth(container: SimContainer): void {
     const [name] = container.image.split(':');
-    if (name === 'hung') {
-      container.health = 'starting';
-    }
-    if (name !== 'slow' && name !== 'sick') {
+    if (name !== 'slow' && name !== 'sick' && name !== 'hung') {
+      container.healthySinceMs = this.#options.queue.nowMs;
       return;
     }
     container.health = 'starting';
+    if (name === 'hung') {
+      return;
+    }
     this.#options.queue.after(200 + this.#options.random.nextInt(4_000), () => {
       if (container.state !== 'running') {
         return;
       }
       container.health = name === 'slow' ? 'healthy' : 'unhealthy';
+      if (name === 'slow') {
+        container.healthySinceMs = this.#options.queue.nowMs;
+      }
       if (PROBED_LABEL in container.labels) {
         return;
       }
@@ -364,7 +371,12 @@ export class SimEngine {
 
   #end(container: SimContainer, exitCode: number, isOomKilled: boolean): void {
     if (container.state === 'running') {
-      Object.assign(container, { state: 'exited', exitCode, isOomKilled });
+      Object.assign(container, {
+        state: 'exited',
+        exitCode,
+        isOomKilled,
+        endedMs: this.#options.queue.nowMs,
+      });
       this.#options.onEnded(this.#options.host, container);
       const waiting = container.waiting;
       container.waiting = [];
