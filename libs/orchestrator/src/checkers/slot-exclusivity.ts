@@ -1,7 +1,7 @@
 import { slotOrNodeOf, type Node, type Service, type ServiceSpec, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
-import { CreationOrder, RecentEntries, isLost, isWanted, meetsConstraints } from './observations.ts';
+import { CreationOrder, RecentEntries, isLost, isWanted } from './observations.ts';
 import { Violation } from './violation.ts';
 
 interface TrackedTask {
@@ -12,8 +12,6 @@ interface TrackedTask {
   isCutOff: boolean;
   /** The tasks of its slot at the time of its return. They may have been started in its absence. */
   readonly substitutes: Set<string>;
-  /** It has had to leave its node, because of a drain or a constraint. */
-  isLeaving: boolean;
 }
 
 /** Invariant, checked on the engines of reachable nodes: a slot runs at most one container, or two with start-first. */
@@ -65,7 +63,6 @@ export class SlotExclusivityChecker {
       startsFirst: this.#recent.has(`service/${task.serviceId}`),
       isCutOff: false,
       substitutes: new Set(),
-      isLeaving: false,
     };
     const before = tracked.task;
     tracked.task = task;
@@ -86,8 +83,6 @@ export class SlotExclusivityChecker {
     const { task } = tracked;
     const { nodeId = '' } = task;
     const node = tx.get('node', nodeId);
-    tracked.isLeaving ||=
-      node !== undefined && (node.spec.availability === 'drain' || !meetsConstraints(task.spec, node));
     const isLateStop = isWanted(before) && !isWanted(task) && this.#recent.has(`node/${nodeId}`);
     if (isLost(task) || !isReady(node) || isLateStop) {
       tracked.isCutOff = true;
@@ -108,7 +103,7 @@ export class SlotExclusivityChecker {
     const others = [...running].filter((other) => this.#competes(started, other));
     const newerOf = (other: TrackedTask): TrackedTask =>
       this.#order.isBefore(task, other.task) ? other : started;
-    if (others.length > surgeOf(started, others) || !others.every((other) => newerOf(other).startsFirst)) {
+    if (others.length > 1 || !others.every((other) => newerOf(other).startsFirst)) {
       const ids = [started, ...others].map((each) => each.task.id);
       throw new Violation(
         'anytime_slotRunsOne',
@@ -137,13 +132,6 @@ export class SlotExclusivityChecker {
     const isRemoved = [a, b].some(({ task }) => task.desiredState === 'remove');
     return !wasAway(a, b) && !wasAway(b, a) && !isInOtherSet && !isRemoved;
   }
-}
-
-/** A drain and a rollout can each add one task to a slot, of different revisions. */
-function surgeOf(started: TrackedTask, others: readonly TrackedTask[]): number {
-  const all = [started, ...others];
-  const versions = new Set(all.map(({ task }) => task.specVersion));
-  return versions.size > 1 && all.some(({ isLeaving }) => isLeaving) ? 2 : 1;
 }
 
 const isReady = (node: Node | undefined): boolean => node?.status.state === 'ready';

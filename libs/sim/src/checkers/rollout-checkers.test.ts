@@ -96,6 +96,14 @@ describe('anytime_slotRunsOne', () => {
     expect(() => run('next')).toThrow('tasks next and original all run');
   });
 
+  test('allows no third task during a drain', () => {
+    const { history, run } = start({ update: { order: 'start-first' } });
+    history.node('n1', 'ready', 'drain');
+    run('replacement');
+    history.release('good:2');
+    expect(() => run('next')).toThrow('tasks next and original and replacement all run');
+  });
+
   test('allows no overlap after a change to stop-first', () => {
     const { history, run, checker } = start({ update: { order: 'start-first' } });
     run('second');
