@@ -128,9 +128,7 @@ export class SlotExclusivityChecker {
     const isInOtherSet = [...(this.#staged.get(a.task.serviceId) ?? [])].some(
       (version) => Math.sign(a.task.specVersion - version) !== Math.sign(b.task.specVersion - version),
     );
-    // A removed slot may be refilled while its old task is still stopping.
-    const isRemoved = [a, b].some(({ task }) => task.desiredState === 'remove');
-    return !wasAway(a, b) && !wasAway(b, a) && !isInOtherSet && !isRemoved;
+    return !wasAway(a, b) && !wasAway(b, a) && !isInOtherSet;
   }
 }
 

@@ -96,6 +96,12 @@ describe('anytime_slotRunsOne', () => {
     expect(() => run('next')).toThrow('tasks next and original all run');
   });
 
+  test('counts the task of a removed slot until it has ended', () => {
+    const { history, run } = start();
+    history.task('original', { desiredState: 'remove' });
+    expect(() => run('next')).toThrow('tasks next and original all run');
+  });
+
   test('allows no third task during a drain', () => {
     const { history, run } = start({ update: { order: 'start-first' } });
     history.node('n1', 'ready', 'drain');
