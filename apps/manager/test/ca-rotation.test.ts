@@ -1,7 +1,6 @@
-import { expect, onTestFinished, test } from 'vitest';
-
 import { MANAGER_LEVEL } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { expect, onTestFinished, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';

@@ -1,11 +1,10 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-
 import type { Client } from '@skep/contract';
 import { MockProvider } from '@skep/controlplane/testing';
 import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Node } from '@skep/model';
 import type { MemberState } from '@skep/model/floating-ip';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { recordMemberState } from '@skep/orchestrator/control/floating-ip';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';

@@ -6,16 +6,15 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import type { CallInput, Client } from '@skep/contract';
 import { HealthMonitor } from '@skep/controlplane/health';
 import { notificationDuties, sendMessage } from '@skep/controlplane/notifications';
 import { until } from '@skep/kernel/testing';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotificationChannel } from '@skep/orchestrator/control/notification';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import { pino } from 'pino';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-
-import type { CallInput, Client } from '@skep/contract';
 
 import { Ids } from '../src/core/ids.ts';
 import { toStoredChannel } from '../src/http/notifications/channel-input.ts';

@@ -328,6 +328,7 @@ export {
   TaskSpec,
   StagedUpdate,
   GoodRevision,
+  type Revision,
   UpdateConfig,
   UpdateState,
   UpdateStatus,
@@ -345,9 +346,13 @@ export {
   liveSpecs,
   retainedSpecs,
   serviceOfTask,
+  hasReleaseFailed,
+  isEstablished,
+  revisionOf,
   retainedRevisions,
   rollbackTarget,
 } from './service-revisions.ts';
+export { isLostTask, shownDesiredState } from './lost-task.ts';
 export { Stack, StackReleaseState, StackSnapshot, currentReleaseOf } from './stack.ts';
 export type { GoodStackRevision, StackRelease, StackReleases } from './stack.ts';
 export { GitCommit, StackGit, StackGitBuild, StackGitOwner } from './stack-git.ts';
@@ -364,7 +369,8 @@ export {
   compareTaskStates,
   hasExited,
   isServingTask,
-  isLostTask,
+  NODE_DOWN_REASON,
+  isActiveTask,
   isStatusStale,
   isTerminalState,
 } from './task-state.ts';

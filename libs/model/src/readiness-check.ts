@@ -48,6 +48,6 @@ export function haveSameReadinessCheck(a: Labelled, b: Labelled): boolean {
 }
 
 /** Whether load balancing includes a task. */
-export function isReadyTask(task: Labelled & Pick<Task, 'status' | 'desiredState'>): boolean {
+export function isReadyTask(task: Labelled & Pick<Task, 'status' | 'desiredState' | 'lostAtMs'>): boolean {
   return isServingTask(task) && passesReadiness(task);
 }

@@ -1,7 +1,25 @@
-import type { GoodRevision, Service, ServiceSpec } from './service.ts';
-import type { Task } from './task.ts';
+import type { GoodRevision, Revision, Service, ServiceSpec } from './service.ts';
 
 type Revisions = Pick<Service, 'spec' | 'previousSpec' | 'lastGood' | 'priorGood'>;
+
+type States = Pick<Service, 'specVersion' | 'revisions'>;
+
+/** Returns the record of a revision, by default of the current one. */
+export function revisionOf(service: States, specVersion: number = service.specVersion): Revision {
+  return (
+    service.revisions?.find((each) => each.specVersion === specVersion) ?? { specVersion, state: 'candidate' }
+  );
+}
+
+/** Whether the current revision is the one to fall back on: it is good, or it has served and none before it has. */
+export function isEstablished(service: States & Pick<Service, 'lastGood'>): boolean {
+  const { state, hasServed } = revisionOf(service);
+  return state === 'good' || (state === 'candidate' && hasServed === true && service.lastGood === undefined);
+}
+
+/** Whether the current revision has failed, so that every task that starts must be of the last good one. */
+export const hasReleaseFailed = (service: States & Pick<Service, 'lastGood'>): boolean =>
+  service.lastGood !== undefined && revisionOf(service).state === 'failed';
 
 /** Returns the specs with which a service can start tasks now, the current one first. */
 export function liveSpecs({ spec, lastGood }: Revisions): ServiceSpec[] {
@@ -15,7 +33,7 @@ export function retainedSpecs(service: Revisions): ServiceSpec[] {
 }
 
 /** Returns the service with the revision whose settings apply to a task: the last good one, unless the task is newer. */
-export function serviceOfTask(service: Service, task: Partial<Pick<Task, 'specVersion'>>): Service {
+export function serviceOfTask(service: Service, task: { readonly specVersion?: number }): Service {
   const { lastGood } = service;
   return lastGood !== undefined && task.specVersion !== undefined && task.specVersion <= lastGood.specVersion
     ? { ...service, ...lastGood }
@@ -44,10 +62,15 @@ export function retainedRevisions(service: Service): RetainedRevision[] {
     .filter((each, index, sorted) => each.specVersion !== sorted[index - 1]?.specVersion);
 }
 
-type History = Pick<
-  Service,
-  'specVersion' | 'previousSpec' | 'previousSpecVersion' | 'isPreviousUnserved' | 'lastGood' | 'priorGood'
->;
+type History = States & Pick<Service, 'previousSpec' | 'previousSpecVersion' | 'lastGood' | 'priorGood'>;
+
+/** A candidate that has not served is restored only if no revision before it is known to be better. */
+function isRestorable(service: States, specVersion: number): boolean {
+  const { state, hasServed } = revisionOf(service, specVersion);
+  const isBetter = (other: Revision): boolean =>
+    other.specVersion < specVersion && (other.state === 'good' || other.hasServed === true);
+  return state === 'candidate' ? (hasServed ?? service.revisions?.some(isBetter) !== true) : state === 'good';
+}
 
 /**
  * Returns the revision that a rollback restores: the newest earlier one that served. Scaling is not a revision here,
@@ -55,9 +78,9 @@ type History = Pick<
  */
 export function rollbackTarget(service: History, to: 'good' | 'previous' = 'good'): GoodRevision | undefined {
   const { lastGood, priorGood, previousSpec: spec, previousSpecVersion: specVersion = 0 } = service;
-  const good = lastGood?.specVersion === service.specVersion ? undefined : (lastGood ?? priorGood);
+  const good = lastGood ?? priorGood;
   const previous =
-    spec === undefined || service.isPreviousUnserved === true ? undefined : { spec, specVersion };
+    spec !== undefined && isRestorable(service, specVersion) ? { spec, specVersion } : undefined;
   return to === 'previous' ? (previous ?? good) : (good ?? previous);
 }
 

@@ -206,6 +206,18 @@ export type DependencyWait = z.infer<typeof DependencyWait>;
 export const GoodRevision = z.strictObject({ spec: ServiceSpec, specVersion: z.int().nonnegative() });
 export type GoodRevision = z.infer<typeof GoodRevision>;
 
+/** What is known about one `specVersion` of a service. */
+export const Revision = z.strictObject({
+  specVersion: z.int().nonnegative(),
+  /** A candidate that another revision has replaced stays a candidate. */
+  state: z.enum(['candidate', 'good', 'failed']),
+  /** One of its tasks has passed the monitor period. Without an earlier revision to fall back on, a start is enough. */
+  hasServed: z.literal(true).optional(),
+  /** Nothing ran when it was deployed, so the last good revision starts only if this one fails. */
+  isColdStart: z.literal(true).optional(),
+});
+export type Revision = z.infer<typeof Revision>;
+
 /** The progress of a canary or blue-green update. It stays until the tasks outside the live set have ended. */
 export const StagedUpdate = z.strictObject({
   strategy: z.enum(['canary', 'blue-green']),
@@ -249,11 +261,11 @@ export const Service = z.strictObject({
   specVersion: z.int().nonnegative(),
   previousSpec: ServiceSpec.optional(),
   previousSpecVersion: z.int().nonnegative().optional(),
-  /** Present if `previousSpec` never served, because its tasks failed or because it was replaced before they ran. */
-  isPreviousUnserved: z.literal(true).optional(),
-  /** Present until `spec` has proved itself. Slots that are not updated yet restart with it, and a rollback restores it. */
+  /** The states of the recent revisions, newest first. A revision that is not listed is a candidate. */
+  revisions: z.array(Revision).optional(),
+  /** Present until `spec` is good. Slots that are not updated yet restart with it, and a rollback restores it. */
   lastGood: GoodRevision.optional(),
-  /** Present once `spec` has proved itself: the good revision before it, which a rollback restores. */
+  /** Present once `spec` is good: the good revision before it, which a rollback restores. */
   priorGood: GoodRevision.optional(),
   /** The digests of the recent revisions whose image has only a tag, newest first. */
   imageDigests: z.array(RevisionDigest).optional(),

@@ -42,24 +42,21 @@ export function hasExited(task: { readonly status: { readonly state: TaskState }
   return state === 'failed' || state === 'rejected' || state === 'complete';
 }
 
-/** Whether a task runs and is not being stopped. It receives new traffic if it also passes its readiness check. */
-export function isServingTask(task: {
-  readonly status: { readonly state: TaskState };
+interface Wanted {
   readonly desiredState: TaskState;
-}): boolean {
-  return task.status.state === 'running' && compareTaskStates(task.desiredState, 'running') <= 0;
+  readonly lostAtMs?: number | undefined;
 }
 
-/** Whether a task was given up with its node, but keeps running there and can be adopted; see `Task.lostAtMs`. */
-export function isLostTask(task: {
-  readonly lostAtMs?: number | undefined;
-  readonly desiredState: TaskState;
-}): boolean {
-  return task.lostAtMs !== undefined && task.desiredState === 'shutdown';
-}
+/** Whether a task holds a place in its slot: it is neither stopped nor lost. */
+export const isActiveTask = (task: Wanted): boolean =>
+  compareTaskStates(task.desiredState, 'running') <= 0 && task.lostAtMs === undefined;
+
+/** Whether a task runs and is active. It receives new traffic if it also passes its readiness check. */
+export const isServingTask = (task: Wanted & { readonly status: { readonly state: TaskState } }): boolean =>
+  task.status.state === 'running' && isActiveTask(task);
 
 /** The leader adds this reason to the status of a task whose node is down. The node's next report replaces the status. */
-const NODE_DOWN_REASON = 'node.down';
+export const NODE_DOWN_REASON = 'node.down';
 
 /** Whether a task's status predates the loss of its node. */
 export function isStatusStale(status: { readonly reason?: { readonly code: string } | undefined }): boolean {

@@ -79,7 +79,7 @@ export const Task = z.strictObject({
   specVersion: z.int().nonnegative(),
   labels: z.record(z.string(), z.string()).optional(),
   status: TaskStatus,
-  /** Written by the control plane only: the state the task should reach. */
+  /** Written by the control plane only: the state the task should reach. It never moves backwards. */
   desiredState: TaskState,
   networks: z.array(NetworkAttachment),
   endpointPorts: z.array(PortConfig).optional(),
@@ -96,19 +96,23 @@ export const Task = z.strictObject({
   restarts: z.strictObject({ count: z.int().nonnegative(), sinceMs: z.int() }).optional(),
   /** The consecutive exits of this task's predecessors; see `crashLoopOf`. */
   loop: CrashLoop.optional(),
-  /** Distinguishes tasks with the same slot and spec version: a draining task and its replacement, or concurrent runs. */
-  generation: z.int().positive().optional(),
+  /** Orders the tasks of a slot: each new one has a higher number. One-off tasks have none. */
+  attempt: z.int().positive().optional(),
+  /** Why the task was created to replace another one that had not ended. */
+  cause: z.enum(['update', 'drain', 'constraint', 'move']).optional(),
+  /** Present until the task takes over from the incumbent of its slot. */
+  isChallenger: z.literal(true).optional(),
+  /** After the monitor period, the leader requests a report. It is confirmed if the task then still runs and is ready. */
+  proof: z.enum(['requested', 'confirmed']).optional(),
   /** The task was shut down because its stack was stopped, or to start again with its data, so its slot is refilled whatever the restart policy is. */
   isInterrupted: z.boolean().optional(),
   /**
-   * When the task was given up because its node was down. While this is set, the desired state `shutdown` is provisional:
-   * the node keeps the container, and the task can be adopted again.
+   * When the task left its slot because its node was down. While this is set, the node keeps the container, and the task
+   * can be adopted again. Clients see the desired state `shutdown`.
    */
   lostAtMs: z.int().optional(),
   /** The task runs only while its node holds a lease for it. It is set at creation, and never changes. */
   isLeased: z.boolean().optional(),
-  /** The ID of the task that a rebalance replaces with this one. */
-  replaces: z.string().optional(),
   /** For a sidecar: the task whose network namespace it joins. Both have the same slot number and node. */
   targetTaskId: z.string().optional(),
   /** The IDs of the sidecar services that must run in this task's network namespace before it counts as running. */

@@ -88,6 +88,7 @@ export { routeOwnersOf, type StoredRouteOwner } from './routes/route-owners.ts';
 export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
 export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';
 export { advanceMoves } from './rebalance/advance.ts';
+export { serviceStayReason } from './rebalance/movable.ts';
 export {
   automaticInputKey,
   blockingFailures,
@@ -105,16 +106,22 @@ export {
 } from './reconciler/reconcile-incremental.ts';
 export { reconcileService } from './reconciler/reconcile-service.ts';
 export { hasRunningDependents } from './reconciler/reconcile-stopped.ts';
-export { recordWait, blockingDependency, dependencyHold } from './reconciler/start-order.ts';
-export type { PendingScaleUp, ReconcileInput, TaskPlan } from './reconciler/task-plan.ts';
+export { recordWait, blockingDependency, dependencyHold, startedTaskOf } from './reconciler/start-order.ts';
+export {
+  ROLLOUT,
+  SERVICE,
+  type PendingScaleUp,
+  type ReconcileInput,
+  type TaskPlan,
+} from './reconciler/task-plan.ts';
 export { runSchedule } from './schedules/run-schedule.ts';
 export { scheduleSettingsOf } from './schedules/settings.ts';
 export { specChange } from './tasks/spec-change.ts';
 export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
-export { isMigration } from './tasks/skipped-run.ts';
+export { recordReport } from './tasks/proof.ts';
+export { isMigration } from './tasks/run-state.ts';
 export { isActive, isNodeReachable, isRetired } from './tasks/slot.ts';
-export { hasReleaseFailed, recoverLastGood } from './tasks/good-revision.ts';
 export { isOnCrowdedNode } from './tasks/node-limit.ts';
 export { isTaskCurrent } from './tasks/spec-change.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
@@ -156,7 +163,6 @@ export {
 export { VolumeIndex, isFailoverEnabled } from './volumes/volume-index.ts';
 export { explainProblem, copyNodeState, isCopyLost } from './volumes/wait-reasons.ts';
 export { isOverlay } from './allocator/ipam.ts';
-export { hasMeshPorts } from './allocator/ports.ts';
 export { volumeWarnings } from './volumes/warnings.ts';
 export { hasFutureTimes, repairFutureTimes } from './clock/repair-times.ts';
 export { planLostTasks } from './failover/lost-tasks.ts';
@@ -176,14 +182,13 @@ export {
   recordImageDigest,
   withTagDigests,
 } from './tasks/image-digests.ts';
-export { defaultDeadlineMs } from './reconciler/update-failure.ts';
-export { DEFAULT_DEADLINE_MS, ownDeadlineMs } from './tasks/update-deadline.ts';
+export { DEFAULT_DEADLINE_MS, defaultDeadlineMs, ownDeadlineMs } from './tasks/update-deadline.ts';
 export { syncDefaultOrder } from './routes/default-order.ts';
 export { handoverWakeAtMs, settleHandover } from './routes/domain-handover.ts';
-export { tcpPortsOf } from './routes/expected-ports.ts';
+export { recordExpectedPorts, tcpPortsOf } from './routes/expected-ports.ts';
 export { domainRanksOf, servedRoutesOf } from './routes/served-routes.ts';
 export { portTargetOf, routeTargetOf, trafficSpecOf } from './routes/task-targets.ts';
-export { goodStackRevisions, retainedImages } from './tasks/good-stack-revisions.ts';
+export { goodStackRevisions } from './tasks/good-stack-revisions.ts';
 export { newestBackupsOf, recordedBackups, type BackedUpVolume } from './volumes/copy-backups.ts';
 export { UNIDENTIFIED_DATA, faultOf, problemOf } from './volumes/copy-problems.ts';
 export { dueMarkOf } from './volumes/marks.ts';
@@ -235,3 +240,6 @@ export { sleepGroupsOf, wakeGroup, type SleepGroup } from './sleep/sleep-groups.
 export { advanceStage, type StageDecision, type StageTraffic } from './staged/advance-stage.ts';
 export type { RevisionTraffic } from './staged/canary-analysis.ts';
 export { keptRestrictionWarnings } from './routes/restrictions.ts';
+export { retainedImages } from './tasks/retained-images.ts';
+export { hasMeshPorts } from './tasks/task-ports.ts';
+export { seatedSetsOf } from './staged/task-sets.ts';

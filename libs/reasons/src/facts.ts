@@ -1,4 +1,5 @@
 import type { Node, Service, Task } from '@skep/model';
+import { shownDesiredState } from '@skep/model/lost-task';
 import { STACK_LABEL } from '@skep/model/stack-label';
 
 /** The objects that this package explains. A task has only its image instead of its spec, as in the console. */
@@ -12,7 +13,7 @@ export type NodeLookup = (id: string) => NodeFacts | undefined;
 
 /** Converts a stored task to {@link TaskFacts}. */
 export function taskFacts(task: Task): TaskFacts {
-  return { ...task, image: task.spec.container.image };
+  return { ...task, desiredState: shownDesiredState(task), image: task.spec.container.image };
 }
 
 export function stackOf(labels: Readonly<Record<string, string>> | undefined): string | undefined {

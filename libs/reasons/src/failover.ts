@@ -1,4 +1,5 @@
 import type { FailoverSettings } from '@skep/model';
+import { isLostTask } from '@skep/model/lost-task';
 
 import type { Reason } from './explain.ts';
 import { nodeName, type NodeFacts, type NodeLookup, type TaskFacts } from './facts.ts';
@@ -38,8 +39,7 @@ export function unreachableTaskCode(task: TaskFacts, node: NodeFacts): string {
   if (node.status.isPoweredOff === true) {
     return 'task.poweredOff';
   }
-  // Duplicates the model's `isLostTask`, to keep the schemas out of the console bundle.
-  if (task.lostAtMs !== undefined && task.desiredState === 'shutdown') {
+  if (isLostTask(task)) {
     return 'task.adoptable';
   }
   return isHeldNode(node) ? 'task.held' : 'task.lost';

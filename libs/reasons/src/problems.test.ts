@@ -222,7 +222,7 @@ describe('failover', () => {
     [{ state: 'disconnected' }, {}, 'node.disconnected', undefined],
     [{ isHeld: true }, {}, 'node.held', 'task.held'],
     [{}, lost, 'node.down', 'task.adoptable'],
-    [{}, { ...lost, desiredState: 'remove' }, 'node.down', 'task.lost'],
+    [{}, { desiredState: 'remove' }, 'node.down', 'task.lost'],
     [{ isPoweredOff: true }, lost, 'node.poweredOff', 'task.poweredOff'],
   ] as const)('explains the node %j and its task %j', (status, part, nodeCode, taskCode) => {
     expect(nodeProblem(host(status), [])?.code).toBe(nodeCode);

@@ -47,11 +47,11 @@ export function rolloutNotes(service: ServiceFacts, summary: ServiceSummary, nod
 }
 
 function servingReason(
-  { lastGood, specVersion }: ServiceFacts,
+  { lastGood }: ServiceFacts,
   { slots, healthy, desired }: ServiceSummary,
   nodeOf: NodeLookup,
 ): Reason | undefined {
-  if (lastGood === undefined || lastGood.specVersion === specVersion) {
+  if (lastGood === undefined) {
     return undefined;
   }
   const good = slots

@@ -1,5 +1,6 @@
 import type { Task } from '@skep/model';
 import { completionsOf } from '@skep/model/job-completions';
+import { shownDesiredState } from '@skep/model/lost-task';
 import { isRunSkipped, isSuspended } from '@skep/model/service-revisions';
 
 import { taskFacts, type NodeLookup, type ServiceFacts } from './facts.ts';
@@ -40,7 +41,7 @@ export function countTasks(service: ServiceFacts, tasks: readonly Task[], nodeOf
   const desired =
     mode.type === 'replicated-job' && service.schedule === undefined
       ? Math.min(mode.maxConcurrent, mode.totalCompletions)
-      : tasks.filter(({ desiredState }) => desiredState === 'running').length;
+      : tasks.filter((task) => shownDesiredState(task) === 'running').length;
   const completed = tasks.filter(
     ({ status, jobIteration }) => status.state === 'complete' && jobIteration === service.jobIteration,
   ).length;

@@ -3,7 +3,7 @@ import {
   IMAGE_WATCH_LABEL,
   STACK_LABEL,
   claimedDomainsOf,
-  compareTaskStates,
+  isActiveTask,
   hasAccessList,
   isClientRun,
   isTerminalState,
@@ -246,18 +246,15 @@ export function claimsOf(kind: Kind, object: ObjectOf[Kind]): readonly string[] 
   }
 }
 
-const isActive = (task: Task): boolean => compareTaskStates(task.desiredState, 'running') <= 0;
-
 /**
- * A slot has at most one active task per spec version and generation, so two overlapping leaders cannot fill it twice.
+ * A slot has at most one active task per spec version and attempt, so two overlapping leaders cannot fill it twice.
  * A task holds its addresses until it terminates.
  */
 function taskClaims(task: Task): readonly string[] {
   const claims: string[] = [];
-  if (isActive(task)) {
+  if (isActiveTask(task)) {
     const slot = task.targetTaskId ?? slotOrNodeOf(task);
-    const generation = task.generation === undefined ? '' : `/${String(task.generation)}`;
-    claims.push(`slot/${task.serviceId}/${slot}/${String(task.specVersion)}${generation}`);
+    claims.push(`slot/${task.serviceId}/${slot}/${String(task.specVersion)}/${String(task.attempt ?? 0)}`);
   }
   if (!isTerminalState(task.status.state)) {
     claims.push(...addressClaims(task.networks));
@@ -323,7 +320,8 @@ export function hasSameClaims(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind]):
       return (
         taskA.networks === taskB.networks &&
         taskA.specVersion === taskB.specVersion &&
-        isActive(taskA) === isActive(taskB) &&
+        taskA.attempt === taskB.attempt &&
+        isActiveTask(taskA) === isActiveTask(taskB) &&
         (taskA.slot !== 0 || taskA.nodeId === taskB.nodeId) &&
         isTerminalState(taskA.status.state) === isTerminalState(taskB.status.state)
       );

@@ -22,11 +22,12 @@ import {
   type Secret,
   failoverSettingsOf,
 } from '@skep/model';
-import { requireCluster, setJoinTokens, updateCluster } from '@skep/orchestrator/control/cluster';
+import { setJoinTokens, updateCluster } from '@skep/orchestrator/control/cluster';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
 import { removeNode, updateNode } from '@skep/orchestrator/control/node';
 import { createPayload, removePayload, updatePayload } from '@skep/orchestrator/control/payload';
 import {
+  requireCluster,
   resolveNetwork,
   resolveNode,
   resolvePayload,

@@ -1,9 +1,8 @@
-import type { Logger } from 'pino';
-
 import type { Limiter } from '@skep/io/concurrency';
 import { SwarmError, assertNever, defined, errorMessage } from '@skep/kernel';
 import { isTerminalState, type Task, type TaskStatus } from '@skep/model';
 import type { WireTask } from '@skep/wire';
+import type { Logger } from 'pino';
 
 import type { HealthState } from '../../engine/api/container-api.ts';
 import { createContainer, removeContainer, stopContainer } from './container-steps.ts';
@@ -127,7 +126,10 @@ export class TaskRunner {
   /** Reports the status again if the latest assignment shows that the leader needs it. */
   correctStatus(assignment: { readonly isComplete: boolean }): void {
     const status = correctedStatus(this.#status, this.#task.status, assignment);
-    if (status !== undefined) {
+    // The leader takes the report for a proof. If the container has ended or is ending, the report of its exit follows.
+    const isOutdated =
+      status?.state === 'running' && (this.#container.kind !== 'running' || this.#isStopping);
+    if (status !== undefined && !isOutdated) {
       this.#report(status);
     }
     if (this.#container.kind === 'running') {

@@ -1,7 +1,8 @@
 import { isProjectPermission, type Access, type Permission, type Scope } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { ALL_PROJECTS, DEFAULT_PROJECT, type Role } from '@skep/model';
-import { findProject, listProjects } from '@skep/orchestrator/control/projects';
+import { findProject } from '@skep/orchestrator/control/find-project';
+import { listProjects } from '@skep/orchestrator/control/projects';
 import { notFound } from '@skep/orchestrator/control/resolve';
 import { hasProjects, ownershipOf, projectOf, visibleState, type ReadTx, type Visibility } from '@skep/store';
 

@@ -8,8 +8,8 @@ import {
 import { SwarmError, defined } from '@skep/kernel';
 import { DEFAULT_PROJECT, ObjectName, Role, isLoginToken, type ApiToken } from '@skep/model';
 import { invalidField } from '@skep/orchestrator/control/env';
+import { findProject } from '@skep/orchestrator/control/find-project';
 import { nameInProject } from '@skep/orchestrator/control/project-names';
-import { findProject } from '@skep/orchestrator/control/projects';
 import type { ReadTx } from '@skep/store';
 
 import { grantsOf } from './authorization.ts';

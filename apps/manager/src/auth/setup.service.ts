@@ -1,11 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { RequestOf, SetupTokenView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { Cluster, User } from '@skep/model';
 import { createUser } from '@skep/orchestrator/control/access';
-import { setSetupLink, requireCluster } from '@skep/orchestrator/control/cluster';
+import { setSetupLink } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 
 import { isSameSecret, newCredential, sha256Of } from '../access/credential.ts';
 import { userTarget } from '../audit/targets.ts';

@@ -1,4 +1,5 @@
 import type { StreamOp, StreamRows, StreamTopic, TaskRow } from '@skep/contract';
+import { shownDesiredState } from '@skep/model';
 import type { Kind, ObjectOf, StoreEvent } from '@skep/store';
 
 import { toDeploymentSummary } from '../views/deployment-view.ts';
@@ -37,7 +38,7 @@ const TO_ROW = {
 
 function toTaskRow(task: ObjectOf['task']): TaskRow {
   const { spec, assignedGenericResources: _resources, requestId: _requestId, ...row } = task;
-  return { ...row, image: spec.container.image };
+  return { ...row, desiredState: shownDesiredState(task), image: spec.container.image };
 }
 
 /** Whether the stream publishes an object. One-off tasks belong to their client, not to the state of a service. */

@@ -1,6 +1,7 @@
 import { until } from '@skep/kernel/testing';
 import { DEFAULT_PROJECT, STACK_LABEL, qualifiedName } from '@skep/model';
-import { createProject, updateProject } from '@skep/orchestrator/control/projects';
+import { updateProject } from '@skep/orchestrator/control/find-project';
+import { createProject } from '@skep/orchestrator/control/projects';
 import type { WriteTx } from '@skep/store';
 
 import { FakeCluster } from '../fake-cluster.ts';

@@ -1,4 +1,4 @@
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Task, type TaskState } from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_LABEL, isStatusStale, type Task, type TaskState } from '@skep/model';
 import {
   ManagerMessage,
   RPC_ENDPOINTS,
@@ -205,6 +205,9 @@ export class FakeAgent {
         this.known.add(`${change.kind}:${change.id}`);
         if (change.kind === 'task') {
           this.tasks.set(change.id, change.value);
+          if (isStatusStale(change.value.status)) {
+            this.#reported.delete(change.id);
+          }
         }
       }
     }

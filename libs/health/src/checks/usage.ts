@@ -2,6 +2,7 @@ import { formatBytes } from '@skep/kernel';
 import {
   DEFAULT_ALERT_THRESHOLDS,
   conditionOf,
+  shownDesiredState,
   type AlertThresholds,
   type Node,
   type Service,
@@ -88,7 +89,7 @@ function serviceReadings(service: Service, { tx, usage }: ClusterState): Reading
   const subject = serviceSubject(service);
   const tasks = tx
     .tasksByService(service.id)
-    .filter(({ desiredState }) => desiredState === 'running')
+    .filter((task) => shownDesiredState(task) === 'running')
     .map(({ id, nodeId = '', spec }) => ({ sample: usage.task(nodeId, id), limits: spec.resources?.limits }));
   const cpu = (nanoCpus > 0 ? tasks : []).map(({ sample, limits }) =>
     shareOf(sample?.perSecond.cpuSecondsTotal, (limits?.nanoCpus ?? 0) / 1e9),

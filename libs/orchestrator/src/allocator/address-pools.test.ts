@@ -1,10 +1,10 @@
-import { describe, expect, test } from 'vitest';
-
 import { formatPrefix, requirePrefix } from '@skep/kernel';
 import { defaultAddressPools, dockerAddressPools } from '@skep/model/address-pools';
 import { rangesOf } from '@skep/model/host-ranges';
+import { describe, expect, test } from 'vitest';
 
-import { requireCluster, updateCluster } from '../control/cluster.ts';
+import { updateCluster } from '../control/cluster.ts';
+import { requireCluster } from '../control/resolve.ts';
 import { TestStore } from '../testing/test-store.ts';
 import { freeSubnet } from './free-subnet.ts';
 

@@ -3,9 +3,8 @@ import { serviceOfTask, type Network, type Service, type Task } from '@skep/mode
 import { ALLOCATION_REASONS } from '@skep/model/allocation-reasons';
 import type { WriteTx } from '@skep/store';
 
-import { expectedPortsOf } from '../routes/expected-ports.ts';
+import { needsIngress } from '../tasks/task-ports.ts';
 import { chooseSubnets, isOverlay, type AddressAllocator } from './ipam.ts';
-import { needsIngress } from './ports.ts';
 import { chooseAttachments, chooseEndpoint, membershipsOf } from './vip.ts';
 import { chooseVni } from './vni.ts';
 
@@ -66,10 +65,6 @@ export function allocateTask(
   }
   if (attachments.value.length > 0) {
     tx.patch('task', task.id, { networks: attachments.value });
-  }
-  const expectedPorts = expectedPortsOf(tx, service, task);
-  if (expectedPorts !== undefined) {
-    tx.patch('task', task.id, { expectedPorts });
   }
   const { reason } = task.status;
   tx.setTaskStatus(task.id, {

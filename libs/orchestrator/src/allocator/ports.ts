@@ -4,23 +4,14 @@ import {
   DYNAMIC_PORT_LAST,
   coversPort,
   isLoopback,
-  routesOf,
   specificAddress,
   type PortConfig,
   type Service,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { hostModePorts } from '../tasks/task-ports.ts';
 import { knownReservations, type KnownReservation } from './reserved-ports.ts';
-
-export function hasMeshPorts(spec: Service['spec']): boolean {
-  return (spec.endpoint?.ports ?? []).some((port) => port.publishMode === 'ingress');
-}
-
-/** Whether a service's tasks join the ingress network, which carries the routing mesh and the proxy's requests. */
-export function needsIngress(spec: Service['spec']): boolean {
-  return hasMeshPorts(spec) || routesOf(spec).length > 0;
-}
 
 export const hasStaticPort = (port: PortConfig): boolean =>
   port.publishedPort !== undefined && port.publishedPort !== 0;
@@ -93,11 +84,6 @@ function firstFreePort(
     }
   }
   return undefined;
-}
-
-/** Returns the ports that each task binds on its node. */
-export function hostModePorts(spec: Service['spec']): PortConfig[] {
-  return (spec.endpoint?.ports ?? []).filter((port) => port.publishMode === 'host');
 }
 
 export function hasIpv6HostAddress(spec: Service['spec']): boolean {

@@ -9,9 +9,10 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { hasMeshPorts, needsIngress } from '../tasks/task-ports.ts';
 import { allocateAddress, relocateVip } from './ingress-subnets.ts';
 import { isOverlay, type AddressAllocator } from './ipam.ts';
-import { choosePorts, hasMeshPorts, needsIngress } from './ports.ts';
+import { choosePorts } from './ports.ts';
 
 /** A network that a service's tasks join, with their aliases on it. */
 export interface Membership {

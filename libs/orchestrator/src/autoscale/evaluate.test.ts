@@ -1,10 +1,9 @@
-import { describe, expect, test } from 'vitest';
-
 import type { AutoscaleStatus, Service, TaskSpec } from '@skep/model';
+import { describe, expect, test } from 'vitest';
 
 import { applyAutoscale } from '../control/autoscale.ts';
 import { createService, scaleService, updateService } from '../control/service.ts';
-import { replicasIn } from '../tasks/autoscale-policy.ts';
+import { replicasIn } from '../tasks/replicas.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { aSpec } from '../testing/test-store.ts';
 import { evaluateAutoscale } from './evaluate.ts';

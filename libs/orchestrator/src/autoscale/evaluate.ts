@@ -1,5 +1,6 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
+  isEstablished,
   isSuspended,
   isUpdatePaused,
   isUpdating,
@@ -9,12 +10,13 @@ import {
   type Service,
 } from '@skep/model';
 import type { AutoscalePolicy, AutoscaleTarget } from '@skep/model/autoscale-labels';
+import { activeStageOf } from '@skep/model/staged-update';
 import type { ReadTx } from '@skep/store';
 
-import { activeStageOf } from '@skep/model/staged-update';
 import { nameOfNode } from '../nodes/node-name.ts';
 import { replicaHeadroom } from '../quota/headroom.ts';
-import { autoscaleSettingOf, clampReplicas, replicasIn } from '../tasks/autoscale-policy.ts';
+import { autoscaleSettingOf, clampReplicas } from '../tasks/autoscale-policy.ts';
+import { replicasIn } from '../tasks/replicas.ts';
 import { observe, replicasOf, type Replicas, type AutoscaleSamples, type Observation } from './observe.ts';
 import { continueHistory, stabilize, withRecommendation, type AutoscaleHistory } from './stabilize.ts';
 
@@ -133,17 +135,18 @@ const isBetweenTasks = ({ average, silentNodeIds }: Reading): boolean =>
 
 /** Returns the state of a service whose count must not change, whatever its metrics are. */
 function holdOf(tx: ReadTx, service: Service, { serving }: Replicas): string | undefined {
-  const { spec, specVersion, lastGood } = service;
+  const { spec, specVersion } = service;
   if (replicasIn(spec) === 0 || isSuspended(service)) {
     return 'paused';
   }
   // New tasks distort the metrics. Until one serves, the last good revision scales as usual.
   const hasNewTraffic =
     (activeStageOf(service)?.weight ?? 0) > 0 || serving.some((task) => task.specVersion === specVersion);
-  if (isUpdating(service) && (lastGood === undefined || hasNewTraffic)) {
+  const hasGoodRevision = service.lastGood !== undefined || isEstablished(service);
+  if (isUpdating(service) && (!hasGoodRevision || hasNewTraffic)) {
     return 'updating';
   }
-  if (isUpdatePaused(service) && lastGood === undefined) {
+  if (isUpdatePaused(service) && !hasGoodRevision) {
     return 'updatePaused';
   }
   return undefined;

@@ -11,10 +11,10 @@ import {
 } from '@skep/model';
 import type { AutoscaleTarget } from '@skep/model/autoscale-labels';
 import { isFailingReadiness } from '@skep/model/readiness-check';
+import { liveTasksOf } from '@skep/model/staged-update';
 import type { ReadTx } from '@skep/store';
 
-import { liveTasksOf } from '@skep/model/staged-update';
-import { replicasIn } from '../tasks/autoscale-policy.ts';
+import { replicasIn } from '../tasks/replicas.ts';
 import { byNewest, isActive } from '../tasks/slot.ts';
 
 /** A task's usage is set aside for this long after it has become ready, because a start is often expensive. */

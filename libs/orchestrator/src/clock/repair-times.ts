@@ -1,5 +1,4 @@
 import { isFromFuture } from '@skep/kernel';
-import { slotOrNodeOf, type Task } from '@skep/model';
 import { KINDS, type Kind, type ObjectOf, type ReadTx, type TimeChange, type WriteTx } from '@skep/store';
 
 import { DEADLINES, EVENT_TIMES } from './stored-times.ts';
@@ -29,24 +28,6 @@ export function repairFutureTimes(tx: WriteTx): number {
     tx,
     findEvents(tx, (atMs) => atMs > tx.nowMs - RECENT_MS),
   );
-}
-
-/**
- * Call it before a task is created. Creation times order the tasks of a slot, so even a small step back of the clock would
- * make the new task look older than its predecessors.
- */
-export function keepSlotOrder(tx: WriteTx, position: Pick<Task, 'serviceId' | 'slot' | 'nodeId'>): void {
-  const tasks = tx.tasksBySlot(position.serviceId, slotOrNodeOf(position));
-  if (tasks.some(({ createdAtMs }) => createdAtMs > tx.nowMs)) {
-    moveIntoPast(
-      tx,
-      tasks.map((object) => ({
-        kind: 'task',
-        object,
-        times: [{ path: ['createdAtMs'], fromMs: object.createdAtMs }],
-      })),
-    );
-  }
 }
 
 function moveIntoPast(tx: WriteTx, found: ObjectTimes[]): number {

@@ -7,8 +7,8 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { requireCluster } from './cluster.ts';
 import { changedFromOf } from './env.ts';
+import { requireCluster } from './resolve.ts';
 
 export const auditDestinationsOf = (tx: ReadTx): readonly AuditDestination[] =>
   tx.cluster()?.audit?.destinations ?? [];

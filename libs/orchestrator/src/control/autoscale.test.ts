@@ -1,11 +1,9 @@
+import type { Mount, Service, ServiceSpec } from '@skep/model';
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import type { Mount, Service, ServiceSpec } from '@skep/model';
-
-import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
-import { emptyPlan } from '../reconciler/task-plan.ts';
-import { replicasIn } from '../tasks/autoscale-policy.ts';
+import { replicasIn } from '../tasks/replicas.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
+import { applyRuling } from './apply-ruling.ts';
 import { applyAutoscale } from './autoscale.ts';
 import { createService, rollbackService, scaleService, updateService } from './service.ts';
 import { deployService } from './stacks/stack-service.ts';
@@ -60,12 +58,11 @@ describe('the replica count', () => {
     update(file('app:2'));
     autoscale(5);
     const updateStatus = { state: 'rollback_started', startedAtMs: 0, message: '' } as const;
-    const plan = {
-      ...emptyPlan(),
+    const ruling = {
       updateStatus,
       rollbackTo: { spec: current().previousSpec!, specVersion: 1 },
     };
-    store.run((tx) => applyTaskPlan(tx, current(), plan, store.newId));
+    store.run((tx) => applyRuling(tx, current(), ruling));
     expect([count(), current().spec.task.container.image]).toEqual([5, 'app:1']);
   });
 

@@ -6,10 +6,9 @@ import {
   autoscalePolicyOf,
   autoscaleSettingOf,
   clampReplicas,
-  replicasIn,
   withAutoscaledReplicas,
-  withReplicas,
 } from '../tasks/autoscale-policy.ts';
+import { replicasIn, withReplicas } from '../tasks/replicas.ts';
 import { changedFromOf, invalidField } from './env.ts';
 
 /**

@@ -12,7 +12,7 @@ import {
   trustedRootsOf,
   type CaRotationEnv,
 } from './ca-rotation.ts';
-import { requireCluster } from './cluster.ts';
+import { requireCluster } from './resolve.ts';
 
 const rootOf = (name: string): ClusterCa => ({
   certificatePem: name,

@@ -3,8 +3,8 @@ import type { CaRotation, CaRotationResult, Cluster, ClusterCa, Node } from '@sk
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { nameOfNode } from '../nodes/node-name.ts';
-import { requireCluster } from './cluster.ts';
 import type { ControlEnv } from './env.ts';
+import { requireCluster } from './resolve.ts';
 
 export interface CaRotationEnv extends ControlEnv {
   readonly newJoinToken: (rootPem: string) => string;

@@ -9,9 +9,8 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { certificateConfigOf, patchCertificateConfig } from '../certificates/config.ts';
 import { certificateIdOf, certificateUsage } from '../certificates/demand.ts';
-import { requireCluster } from './cluster.ts';
 import { changedFromOf, invalidField } from './env.ts';
-import { resolveById } from './resolve.ts';
+import { requireCluster, resolveById } from './resolve.ts';
 
 /**
  * Resolves a name, an ID or an ID prefix. An uploaded certificate takes precedence over an automatic one of the same name.

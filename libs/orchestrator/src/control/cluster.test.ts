@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 
 import { TestStore } from '../testing/test-store.ts';
-import { requireCluster, updateCluster } from './cluster.ts';
+import { updateCluster } from './cluster.ts';
+import { requireCluster } from './resolve.ts';
 
 test('merges failover settings', () => {
   const store = new TestStore();

@@ -17,6 +17,7 @@ import { chooseVni } from '../allocator/vni.ts';
 import { assertPrintableName, assertVersion, invalidField, type ControlEnv } from './env.ts';
 import { encryptPublicLinks } from './network-links.ts';
 import { portSettings, type PortFields } from './reserved-ports.ts';
+import { requireCluster } from './resolve.ts';
 
 /**
  * Creates the cluster object and the ingress network. The first node is not in the store yet, so `hostNetworks`
@@ -46,15 +47,6 @@ export function createCluster(
   }
   const ingress = tx.create('network', { id, spec, ipam: ipam.value, vni: vni.value });
   return { cluster: created, ingress };
-}
-
-/** Returns the cluster object. @throws SwarmError `failed_precondition` before `init`. */
-export function requireCluster(tx: ReadTx): Cluster {
-  const cluster = tx.cluster();
-  if (cluster === undefined) {
-    throw new SwarmError('failed_precondition', 'the cluster is not initialised yet');
-  }
-  return cluster;
 }
 
 /** The settings that an update stores as they are. */

@@ -10,9 +10,9 @@ import {
   tokensOwnedBy,
   type CreateApiTokenInput,
 } from './access.ts';
-import { requireCluster } from './cluster.ts';
 import type { ControlEnv } from './env.ts';
 import { assertListenPortNotReserved, assertNotPublished } from './reserved-ports.ts';
+import { requireCluster } from './resolve.ts';
 
 type DockerCa = NonNullable<CertificateConfig['dockerCa']>;
 

@@ -40,3 +40,8 @@ export function assertPrintableName(name: string | undefined, before?: string): 
     throw invalidField('name', 'the name must not contain control characters or line breaks');
   }
 }
+
+export interface ServiceTarget {
+  readonly service: string;
+  readonly version?: number | undefined;
+}

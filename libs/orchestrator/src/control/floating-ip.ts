@@ -22,8 +22,8 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { attachmentTo, hostNetworksOf, planMembers, proxyNodesOf } from '../floating-ip/members.ts';
 import { nameOfNode, nodeTitle } from '../nodes/node-name.ts';
-import { requireCluster } from './cluster.ts';
 import { changedFromOf, invalidField } from './env.ts';
+import { requireCluster } from './resolve.ts';
 
 /** @throws SwarmError `invalid_argument` with the field, `failed_precondition` without a proxy node. */
 export function setFloatingIp(tx: WriteTx, settings: Pick<FloatingIp, 'address' | 'hook'>): FloatingIp {

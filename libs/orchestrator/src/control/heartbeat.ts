@@ -2,8 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import type { Heartbeat } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { requireCluster } from './cluster.ts';
 import { changedFromOf } from './env.ts';
+import { requireCluster } from './resolve.ts';
 
 /** @throws SwarmError `not_found`. */
 export function requireHeartbeat(tx: ReadTx): Heartbeat {

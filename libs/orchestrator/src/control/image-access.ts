@@ -3,7 +3,7 @@ import { imageRepositoryOf, imagesOf, type Service } from '@skep/model';
 import { hasProjects, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import { allCredentialsFor, credentialsFor } from './credentials.ts';
-import { updateProject } from './projects.ts';
+import { updateProject } from './find-project.ts';
 
 const RECORDS_MAX = 1000;
 

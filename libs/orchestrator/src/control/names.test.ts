@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 
 import { TestStore } from '../testing/test-store.ts';
-import { requireCluster, updateCluster } from './cluster.ts';
+import { updateCluster } from './cluster.ts';
 import { createNetwork } from './network.ts';
 import { updateNode } from './node.ts';
+import { requireCluster } from './resolve.ts';
 
 const env = { newId: (): string => 'n'.repeat(25) };
 

@@ -2,7 +2,7 @@ import { DEFAULT_PROJECT, type Service } from '@skep/model';
 import { networkPolicyOf } from '@skep/model/network-policy';
 import type { ReadTx } from '@skep/store';
 
-import { needsIngress } from '../allocator/ports.ts';
+import { needsIngress } from '../tasks/task-ports.ts';
 
 /** Whether the ingress network is the only network of a service that is not internal. */
 export function hasOnlyInternalNetworks({ spec }: Service, tx: ReadTx): boolean {

@@ -6,8 +6,9 @@ import { AddressAllocator } from '../allocator/ipam.ts';
 import { fitsOf } from '../placement/fit.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { setAttachments } from './attachment.ts';
-import { requireCluster, updateCluster } from './cluster.ts';
+import { updateCluster } from './cluster.ts';
 import { createNetwork, removeNetwork } from './network.ts';
+import { requireCluster } from './resolve.ts';
 import { createService } from './service.ts';
 import { deployStack } from './stacks/stack.ts';
 

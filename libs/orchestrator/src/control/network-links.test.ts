@@ -3,8 +3,9 @@ import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL, type Node } from '@skep/model
 import { expect, test } from 'vitest';
 
 import { TestStore } from '../testing/test-store.ts';
-import { requireCluster, updateCluster } from './cluster.ts';
+import { updateCluster } from './cluster.ts';
 import { encryptedLinksOf } from './network-links.ts';
+import { requireCluster } from './resolve.ts';
 
 const [PRIVATE, PUBLIC, OTHER_PUBLIC] = ['10.0.0.2', '203.0.113.2', '203.0.113.3'];
 const ABLE = { [WIREGUARD_LABEL]: `${'A'.repeat(43)}=,7947,0` };

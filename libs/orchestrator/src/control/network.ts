@@ -12,9 +12,9 @@ import {
 import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import { assertValidIpam, chooseSubnets, isOverlay } from '../allocator/ipam.ts';
-import { needsIngress } from '../allocator/ports.ts';
 import { chooseVni } from '../allocator/vni.ts';
 import { isActive } from '../tasks/slot.ts';
+import { needsIngress } from '../tasks/task-ports.ts';
 import { containersOn } from './attachment.ts';
 import { invalidField, type ControlEnv } from './env.ts';
 import { assertStackInProject, isSameProject } from './project-references.ts';

@@ -1,10 +1,10 @@
+import type { NotificationChannel } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import type { NotificationChannel } from '@skep/model';
-
 import { TestStore } from '../testing/test-store.ts';
-import { requireCluster, updateCluster } from './cluster.ts';
+import { updateCluster } from './cluster.ts';
 import { removeNotificationChannel, setNotificationChannel, setNotified } from './notification.ts';
+import { requireCluster } from './resolve.ts';
 
 const channel = (name: string): NotificationChannel => ({
   name,

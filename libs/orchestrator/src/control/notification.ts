@@ -2,8 +2,8 @@ import { SwarmError, defined } from '@skep/kernel';
 import type { NotificationChannel, NotificationState } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { requireCluster } from './cluster.ts';
 import { changedFromOf } from './env.ts';
+import { requireCluster } from './resolve.ts';
 
 const CHANNELS_MAX = 16;
 

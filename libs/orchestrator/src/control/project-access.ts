@@ -2,10 +2,9 @@ import { SwarmError } from '@skep/kernel';
 import { liveSpecs, type CustomRole, type RoleBinding, type Share, type SharedKind } from '@skep/model';
 import { ownedByProject, ownershipOf, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
-import { requireCluster } from './cluster.ts';
 import { invalidField } from './env.ts';
-import { requireProject, updateProject } from './projects.ts';
-import { notFound } from './resolve.ts';
+import { requireProject, updateProject } from './find-project.ts';
+import { notFound, requireCluster } from './resolve.ts';
 import { objectIdsOf } from './retained-objects.ts';
 
 const BINDINGS_MAX = 1000;

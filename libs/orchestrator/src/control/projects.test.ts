@@ -2,8 +2,9 @@ import { projectOf } from '@skep/store';
 import { expect, test } from 'vitest';
 
 import { TestStore } from '../testing/test-store.ts';
+import { requireProject, updateProject } from './find-project.ts';
 import { createNetwork, removeNetwork } from './network.ts';
-import { createProject, listProjects, removeProject, requireProject, updateProject } from './projects.ts';
+import { createProject, listProjects, removeProject } from './projects.ts';
 import { createService } from './service.ts';
 
 function withStaging(): TestStore {

@@ -1,37 +1,14 @@
 import { SwarmError } from '@skep/kernel';
 import { DEFAULT_PROJECT, liveSpecs, projectOfName, projectPrefix, type Project } from '@skep/model';
-import { KIND_TITLES, titleOf, type PatchFields, type ReadTx, type WriteTx } from '@skep/store';
+import { KIND_TITLES, titleOf, type ReadTx, type WriteTx } from '@skep/store';
 
+import { findProject, requireProject, updateProject } from './find-project.ts';
 import { refersToPrefix } from './project-references.ts';
-import { notFound } from './resolve.ts';
 
 const PROJECTS_MAX = 1000;
 
 /** The kinds whose names decide their project. The other kinds of a project depend on one of these. */
 const NAMED_KINDS = ['stack', 'service', 'network', 'secret', 'config', 'volume'] as const;
-
-const IMPLICIT_DEFAULT: Project = {
-  id: DEFAULT_PROJECT,
-  name: DEFAULT_PROJECT,
-  version: 0,
-  createdAtMs: 0,
-  updatedAtMs: 0,
-};
-
-/** Returns a project unless it was removed. The default project always exists. */
-export function findProject(tx: ReadTx, name: string): Project | undefined {
-  const project = tx.get('project', name) ?? (name === DEFAULT_PROJECT ? IMPLICIT_DEFAULT : undefined);
-  return project?.isRemoved === true ? undefined : project;
-}
-
-/** @throws SwarmError `not_found`. */
-export function requireProject(tx: ReadTx, name: string): Project {
-  const project = findProject(tx, name);
-  if (project === undefined) {
-    throw notFound('project', name);
-  }
-  return project;
-}
 
 /** Returns all projects, the default project first. */
 export function listProjects(tx: ReadTx): Project[] {
@@ -96,23 +73,6 @@ export function createProject(tx: WriteTx, input: Pick<Project, 'name' | 'descri
     );
   }
   return tx.create('project', { id: name, ...input });
-}
-
-/**
- * Sets fields of a project, or removes those that are undefined. Concurrent changes of a project conflict, and the
- * later one is planned again.
- * @throws SwarmError `not_found`.
- */
-export function updateProject(
-  tx: WriteTx,
-  name: string,
-  fields: Omit<PatchFields<Project>, 'name'>,
-): Project {
-  const project = requireProject(tx, name);
-  if (project === IMPLICIT_DEFAULT) {
-    tx.create('project', { id: name, name });
-  }
-  return tx.update('project', tx.patch('project', name, fields));
 }
 
 /** @throws SwarmError `not_found`, or `failed_precondition` if the project owns objects. */

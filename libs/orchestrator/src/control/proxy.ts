@@ -15,10 +15,10 @@ import { PROXY_HEADER_BYTES } from '@skep/model/proxy-limits';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { listedRouteOwnersOf } from '../routes/route-owners.ts';
-import { specsHoldingPorts } from '../tasks/good-revision.ts';
-import { requireCluster } from './cluster.ts';
+import { specsHoldingPorts } from '../tasks/revisions.ts';
 import { invalidField } from './env.ts';
 import { assertListenPortNotReserved } from './reserved-ports.ts';
+import { requireCluster } from './resolve.ts';
 import { proxyPortConflict, proxyPortPublishedBy } from './service-routes.ts';
 
 /** An absent setting keeps its value, and null removes it. */

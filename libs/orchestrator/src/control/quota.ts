@@ -1,7 +1,7 @@
 import type { ProjectQuota } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { updateProject } from './projects.ts';
+import { updateProject } from './find-project.ts';
 
 export { QUOTA_REASON, admit, admitBatches, reviewAdmission } from '../quota/admission.ts';
 export { admissionNotes } from '../quota/notes.ts';

@@ -16,9 +16,9 @@ import { isServing, stopsFirst } from '../rebalance/movable.ts';
 import { planRebalance } from '../rebalance/plan.ts';
 import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
 import { emptyPlan, type TaskPlan } from '../reconciler/task-plan.ts';
-import { requireCluster } from './cluster.ts';
+import { mayBeRunning } from '../tasks/slot.ts';
 import { changedFromOf, type ControlEnv } from './env.ts';
-import { resolveService } from './resolve.ts';
+import { requireCluster, resolveService } from './resolve.ts';
 
 /**
  * Plans a manual rebalance of the given services, or of all.
@@ -201,20 +201,12 @@ function taskPlanOf(
   { state, taskId, newTaskId = '', slot, toNodeId }: TaskMove,
 ): TaskPlan {
   const plan = emptyPlan();
-  const [old, replacement] = [tx.get('task', taskId), tx.get('task', newTaskId)];
+  const task = tx.get('task', newTaskId);
   if (state === 'starting') {
-    const generation = (old?.generation ?? 0) + 1;
     const desiredState = stopsFirst(service) ? 'ready' : 'running';
-    plan.create.push({ slot, nodeId: toNodeId, desiredState, generation, replaces: taskId });
-  } else if (state === 'stopping') {
-    plan.stop.push({ taskId, desiredState: 'shutdown' });
-  } else if (state !== 'completed' && replacement !== undefined) {
-    // A pending task is tied to its node, so it must not be left as the slot's only task.
-    const isUnassigned = replacement.status.state === 'new' || replacement.status.state === 'pending';
-    const isBehindOld = old?.desiredState === 'running' && replacement.desiredState === 'ready';
-    if (isServing(old) || isUnassigned || isBehindOld) {
-      plan.stop.push({ taskId: newTaskId, desiredState: 'remove' });
-    }
+    plan.create.push({ slot, nodeId: toNodeId, desiredState, cause: 'move', isChallenger: true });
+  } else if (task?.isChallenger === true && (isServing(tx.get('task', taskId)) || !mayBeRunning(task))) {
+    plan.stop.push({ taskId: newTaskId, desiredState: 'remove' });
   }
   return plan;
 }

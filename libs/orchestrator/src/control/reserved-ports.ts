@@ -17,7 +17,7 @@ import type { ReadTx } from '@skep/store';
 import { hasStaticPort } from '../allocator/ports.ts';
 import { knownReservations, type KnownReservation } from '../allocator/reserved-ports.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
-import { specsHoldingPorts } from '../tasks/good-revision.ts';
+import { specsHoldingPorts } from '../tasks/revisions.ts';
 import { invalidField } from './env.ts';
 
 type PortSetting = 'reservedPorts' | 'portTakeoverDelayMs' | 'strictNodeAddresses';

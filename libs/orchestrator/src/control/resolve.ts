@@ -1,5 +1,16 @@
 import { SwarmError } from '@skep/kernel';
-import type { ApiToken, Config, Network, Node, Secret, Service, Stack, Task, User } from '@skep/model';
+import {
+  type ApiToken,
+  type Cluster,
+  type Config,
+  type Network,
+  type Node,
+  type Secret,
+  type Service,
+  type Stack,
+  type Task,
+  type User,
+} from '@skep/model';
 import { KIND_TITLES, hasProjects, type Kind, type NamedKind, type ObjectOf, type ReadTx } from '@skep/store';
 
 import type { PayloadKind } from './payload-versions.ts';
@@ -109,4 +120,13 @@ function ambiguous(kind: Kind, ref: string, count: number): SwarmError {
     `${KIND_TITLES[kind]} ${ref} is ambiguous (${String(count)} matches found)`,
     { details: { kind, ref } },
   );
+}
+
+/** Returns the cluster object. @throws SwarmError `failed_precondition` before `init`. */
+export function requireCluster(tx: ReadTx): Cluster {
+  const cluster = tx.cluster();
+  if (cluster === undefined) {
+    throw new SwarmError('failed_precondition', 'the cluster is not initialised yet');
+  }
+  return cluster;
 }

@@ -1,8 +1,7 @@
 import { SwarmError } from '@skep/kernel';
-import { retainedSpecs, type Config, type Secret, type ServiceSpec } from '@skep/model';
+import { hasReleaseFailed, retainedSpecs, type Config, type Secret, type ServiceSpec } from '@skep/model';
 import { ENTRY_CHANGES_MAX, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
-import { hasReleaseFailed } from '../tasks/good-revision.ts';
 import { failedDeploymentOf } from './deployments/find.ts';
 import type { PayloadKind } from './payload-versions.ts';
 

@@ -8,15 +8,14 @@ import {
   type Service,
   type UpdateState,
 } from '@skep/model';
+import { activeStageOf } from '@skep/model/staged-update';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { activeStageOf } from '@skep/model/staged-update';
 import { retriedRun } from '../pre-start/request-run.ts';
-import { following } from '../tasks/good-revision.ts';
+import { afterResume } from '../tasks/revisions.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
-import { assertVersion, changedFromOf } from './env.ts';
+import { assertVersion, changedFromOf, type ServiceTarget } from './env.ts';
 import { resolveService } from './resolve.ts';
-import type { ServiceTarget } from './service.ts';
 
 export interface RolloutInput extends ServiceTarget {
   /** The requesting user, shown in the status. libs/reasons uses it to distinguish a manual pause from a failure. */
@@ -78,7 +77,7 @@ export function resumeRollout(tx: WriteTx, input: RolloutInput): Service {
       ...retriedRun(service, specVersion),
       specVersion,
       stagedUpdate: stage === undefined ? service.stagedUpdate : { ...stage, specVersion },
-      lastGood: following(service.lastGood, { spec: service.spec, specVersion }),
+      ...afterResume(service, specVersion),
     }),
     { states: RESUMED, verb: 'resumed', by: input.by, errorSuffix: 'has no paused update' },
   );

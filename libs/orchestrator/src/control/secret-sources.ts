@@ -5,10 +5,10 @@ import { settingValue } from '@skep/model/settings';
 import { VAULT_LABEL, type VaultConnection } from '@skep/model/vault';
 import { projectOf, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
-import { runsOnce } from '../tasks/good-revision.ts';
+import { runsOnce } from '../tasks/revisions.ts';
 import type { ControlEnv } from './env.ts';
+import { requireProject, updateProject } from './find-project.ts';
 import { liveTasksUsing, originalNameOf } from './payload-versions.ts';
-import { requireProject, updateProject } from './projects.ts';
 import { isBusy } from './redeploy.ts';
 import { isRetained } from './retained-objects.ts';
 import { rotatePayload, servicesOnOldVersions, withNewestVersion } from './rotate-payload.ts';

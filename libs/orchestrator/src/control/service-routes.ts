@@ -25,7 +25,7 @@ import { bypassesOf } from '../routes/bypasses.ts';
 import { TAKEOVER_LABEL, mayTakeFrom, servicesSharing } from '../routes/domain-handover.ts';
 import { listedRouteOwnersOf, routeOwnersOf, type StoredRouteOwner } from '../routes/route-owners.ts';
 import { filterDomains } from '../routes/served-routes.ts';
-import { specsHoldingPorts } from '../tasks/good-revision.ts';
+import { specsHoldingPorts } from '../tasks/revisions.ts';
 import { invalidField } from './env.ts';
 import { assertOwnHosts, isSameProject } from './project-references.ts';
 

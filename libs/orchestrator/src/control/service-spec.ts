@@ -18,9 +18,10 @@ import { ignoredEndpointOptions } from '@skep/model/ignored-options';
 import { volumeLabelError } from '@skep/model/settings';
 import { projectOf, projectState, type ReadTx } from '@skep/store';
 
-import { hasStaticPort, hostModePorts, needsIngress } from '../allocator/ports.ts';
-import { specsHoldingPorts } from '../tasks/good-revision.ts';
+import { hasStaticPort } from '../allocator/ports.ts';
+import { specsHoldingPorts } from '../tasks/revisions.ts';
 import { withTargetReplicas } from '../tasks/sidecars.ts';
+import { hostModePorts, needsIngress } from '../tasks/task-ports.ts';
 import { assertAutoscale } from './autoscale.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';

@@ -1,5 +1,6 @@
 import { defined } from '@skep/kernel';
 import {
+  hasReleaseFailed,
   isServingTask,
   routeLabelOf,
   routesOf,
@@ -21,7 +22,6 @@ import {
   type TaskTarget,
   type TrafficSpec,
 } from '../routes/task-targets.ts';
-import { hasReleaseFailed } from '../tasks/good-revision.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { invalidField } from './env.ts';
 

@@ -24,17 +24,18 @@ import { declareRestrictions, restrictedRollback } from '../routes/restrictions.
 import { wakeFields } from '../sleep/sleep-groups.ts';
 import { withStage, withSwitchBack } from '../staged/start-stage.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
-import { hasSamePlacement, revisionFields, servingRevision } from '../tasks/good-revision.ts';
 import { digestsForRelease } from '../tasks/image-digests.ts';
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
+import { afterChange, hasSamePlacement, servingRevision } from '../tasks/revisions.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
-import { isMigration, skipRun } from '../tasks/skipped-run.ts';
+import { isMigration } from '../tasks/run-state.ts';
+import { skipRun } from '../tasks/skipped-run.ts';
 import { isActive, slotsByNumber } from '../tasks/slot.ts';
 import { specChange } from '../tasks/spec-change.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { withManualReplicas } from './autoscale.ts';
 import { pruneServiceCredentials } from './credentials.ts';
-import { assertVersion, type ControlEnv } from './env.ts';
+import { assertVersion, type ControlEnv, type ServiceTarget } from './env.ts';
 import { assertPluginVolumesNamed } from './plugin-volumes.ts';
 import { isInQuarantinedStack } from './quarantined-service.ts';
 import { resolveService } from './resolve.ts';
@@ -191,7 +192,7 @@ function replaceSpec(
   const next: Service = defined({
     ...rest,
     ...wakeFields(service, tx.nowMs),
-    ...revisionFields(tx, service, { spec, specVersion }),
+    ...afterChange(tx, service, { spec, specVersion }),
     ...heldJobFields(tx, service, { spec, specVersion }, origin),
     ...runAfterChange(
       service,
@@ -259,11 +260,6 @@ function displacesTasks(tx: WriteTx, service: Service, spec: ServiceSpec): boole
   return isDisplacing && servingRevision(tx, service) !== undefined;
 }
 
-export interface ServiceTarget {
-  readonly service: string;
-  readonly version?: number | undefined;
-}
-
 export interface RollbackInput extends ServiceTarget {
   /** See `rollbackTarget`. */
   readonly to?: 'good' | 'previous' | undefined;
@@ -308,7 +304,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   const next: Service = defined({
     ...rest,
     ...wakeFields(service, tx.nowMs),
-    ...revisionFields(tx, service, { spec, specVersion }),
+    ...afterChange(tx, service, { spec, specVersion }),
     declaredRestrictions,
     ...rollbackRecord(service, spec),
     ...runAfterChange(service, { spec, specVersion }, { isRollback: true }),

@@ -2,8 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import { SILENCES_MAX, activeSilences, type Silence } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { requireCluster } from './cluster.ts';
 import { changedFromOf } from './env.ts';
+import { requireCluster } from './resolve.ts';
 
 /** Adds a silence, and drops those that have expired. @throws SwarmError `resource_exhausted`. */
 export function createSilence(tx: WriteTx, silence: Silence): Silence {

@@ -2,8 +2,8 @@ import { SwarmError, defined } from '@skep/kernel';
 import { type SsoOptions, type SsoSettings } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { requireCluster } from './cluster.ts';
 import { changedFromOf, invalidField } from './env.ts';
+import { requireCluster } from './resolve.ts';
 
 const DEFAULTS: Omit<SsoOptions, 'issuer' | 'clientId'> = {
   displayName: 'SSO',

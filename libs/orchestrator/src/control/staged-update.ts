@@ -3,13 +3,12 @@ import { isUpdatePaused, type Service, type StagedUpdate } from '@skep/model';
 import { FULL_WEIGHT, activeStageOf } from '@skep/model/staged-update';
 import type { WriteTx } from '@skep/store';
 
-import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
-import { watchAll } from '../reconciler/rollout-progress.ts';
-import { stagedRolloutOf } from '../reconciler/rollout.ts';
-import { emptyPlan, type PlannedEvent } from '../reconciler/task-plan.ts';
-import { failRollout } from '../reconciler/update-failure.ts';
+import { recordEvent } from '../reconciler/apply-task-plan.ts';
+import { failRollout } from '../reconciler/rollout-status.ts';
+import type { PlannedEvent } from '../reconciler/task-plan.ts';
 import type { StageDecision } from '../staged/advance-stage.ts';
-import { provenFields } from '../tasks/good-revision.ts';
+import { afterVerdict } from '../tasks/revisions.ts';
+import { applyRuling } from './apply-ruling.ts';
 import { assertVersion, changedFromOf } from './env.ts';
 import { resolveService } from './resolve.ts';
 import { resumeRollout, type RolloutInput } from './rollout.ts';
@@ -49,38 +48,39 @@ const write = (tx: WriteTx, service: Service, fields: Partial<Service>): Service
 
 /** Applies a decision of `advanceStage`, with its event. */
 export function applyStageDecision(tx: WriteTx, service: Service, decision: StageDecision): void {
-  const plan = emptyPlan();
   switch (decision.type) {
     case 'clear':
       write(tx, service, { stagedUpdate: undefined });
       break;
     case 'advance':
       write(tx, service, { stagedUpdate: decision.stage });
-      plan.events.push(...stepEvents(service, decision.stage));
+      stepEvents(service, decision.stage).forEach((event) => recordEvent(tx, service, event));
       break;
     case 'switch':
       write(tx, service, switchFields(service, decision.keepMs, tx.nowMs));
-      plan.events.push({ action: 'rollout.completed', severity: 'info', message: 'update completed' });
+      recordEvent(tx, service, {
+        action: 'rollout.completed',
+        severity: 'info',
+        message: 'update completed',
+      });
       break;
     case 'abort': {
       // The write makes the rollback conflict with a concurrent change of the service.
       write(tx, service, {});
       const failure = { cause: 'canary', message: `the canary was aborted: ${decision.reason}` } as const;
-      const input = { service, nowMs: tx.nowMs, createMax: 0, node: () => undefined };
-      failRollout({ failure }, watchAll([]), stagedRolloutOf(input, plan));
+      applyRuling(tx, service, failRollout({ service, nowMs: tx.nowMs }, { failure }));
       break;
     }
     default:
       assertNever(decision, 'stage decision');
   }
-  applyTaskPlan(tx, service, plan, () => '');
 }
 
 /** The switch, the proof and the end of the update are one write, so no state has two live revisions. */
 function switchFields(service: Service, keepMs: number, nowMs: number): Partial<Service> {
   const { stagedUpdate, specVersion, updateStatus } = service;
   return {
-    ...provenFields(service),
+    ...afterVerdict(service, { state: 'good' }),
     stagedUpdate: stagedUpdate && {
       ...stagedUpdate,
       weight: FULL_WEIGHT,

@@ -2,8 +2,8 @@ import { SwarmError, closest, didYouMean } from '@skep/kernel';
 import { TEMPLATE_REPOSITORIES_MAX, type TemplateRepository } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { requireCluster } from './cluster.ts';
 import { changedFromOf } from './env.ts';
+import { requireCluster } from './resolve.ts';
 
 /** Sorted by name. */
 export function templateRepositoriesOf(tx: ReadTx): readonly TemplateRepository[] {

@@ -3,8 +3,8 @@ import { LEASE_EXPIRED_ERROR, LEASE_MS, compareTaskStates, type Node, type Task 
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
-import type { PlannedEvent } from '../reconciler/task-plan.ts';
-import { isAlive, slotName } from '../tasks/slot.ts';
+import { leaseExpiredEvent } from '../reconciler/task-events.ts';
+import { isAlive } from '../tasks/slot.ts';
 
 /** With fewer managers, the loss of any one would stop every task that has a lease. */
 export const LEASE_MANAGERS_MIN = 3;
@@ -65,14 +65,4 @@ export function expireLease(tx: WriteTx, taskId: string): void {
   const { taskId: _taskId, ...event } = leaseExpiredEvent(task, node);
   const target = { kind: 'task', id: taskId, name: task.serviceName } as const;
   tx.record({ ...event, type: 'event', atMs: tx.nowMs, target });
-}
-
-export function leaseExpiredEvent(task: Task, node: string): PlannedEvent {
-  return {
-    action: 'task.fenced',
-    severity: 'warning',
-    taskId: task.id,
-    message: `${slotName(task)}: stopped, because ${node} could not renew its lease`,
-    attributes: { service: task.serviceName, slot: String(task.slot), node },
-  };
 }

@@ -1,7 +1,7 @@
 import {
-  compareTaskStates,
   constraintsOf,
   failoverSettingsOf,
+  hasReleaseFailed,
   isLostTask,
   isNodeLocal,
   isRollbackRollout,
@@ -18,13 +18,28 @@ import type { ReadTx } from '@skep/store';
 
 import { unfitCauseOf, unfitReason } from '../nodes/node-fitness.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
-import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
-import { isLastGoodTask } from '../reconciler/task-fitness.ts';
-import { emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from '../reconciler/task-plan.ts';
-import { taskSetsOf } from '../staged/task-sets.ts';
-import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
-import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
-import { byNewest, isActive, isAlive, isAvailable, isRunning, slotName } from '../tasks/slot.ts';
+import {
+  SERVICE,
+  emptyPlan,
+  wakeAt,
+  type ReconcileInput,
+  type TaskPlan,
+  type TaskSet,
+} from '../reconciler/task-plan.ts';
+import { isProven } from '../tasks/proof.ts';
+import { hasSucceeded } from '../tasks/restart-policy.ts';
+import { fallbackOf, isLastGoodTask } from '../tasks/revisions.ts';
+import { rolloutPolicy } from '../tasks/rollout-policy.ts';
+import {
+  byNewest,
+  isActive,
+  isAlive,
+  isAvailable,
+  isNodeReachable,
+  isRunning,
+  mayBeRunning,
+  slotName,
+} from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { exclusiveClaims, serviceClaims } from '../volumes/claims.ts';
 import { runsAtMostOnce } from './start-gates.ts';
@@ -40,7 +55,7 @@ type LostInput = Pick<ReconcileInput, 'service' | 'tasks' | 'nowMs' | 'eviction'
 interface Contest {
   readonly task: Task;
   readonly node: Node;
-  /** The tasks that an adoption removes: the active ones, and the history since the loss. */
+  /** The active tasks, and the other attempts since the lost one. */
   readonly rivals: readonly Task[];
 }
 
@@ -51,11 +66,14 @@ type Verdict = 'adopt' | 'stop' | 'wait' | number;
  * Decides what becomes of the lost tasks of a service, or of some of its slots: each is adopted, is stopped for good, or
  * waits for its node. Apply this plan before the slots are reconciled.
  */
-export function planLostTasks(tx: ReadTx, input: LostInput): TaskPlan {
+export function planLostTasks(
+  tx: ReadTx,
+  input: Omit<LostInput, keyof TaskSet>,
+  sets: readonly TaskSet[],
+): TaskPlan {
   const plan = emptyPlan();
   const keyOf = (task: Task): string => `${slotOrNodeOf(task)}/${String(task.jobIteration)}`;
-  const { live, trial } = taskSetsOf(input.service, input.tasks);
-  for (const { service, tasks: all } of trial === undefined ? [live] : [live, trial]) {
+  for (const { service, tasks: all } of sets) {
     Map.groupBy(all, keyOf).forEach((tasks) => planSlot(tx, { ...input, service, tasks }, plan));
   }
   return plan;
@@ -69,12 +87,10 @@ function planSlot(tx: ReadTx, input: LostInput, plan: TaskPlan): void {
     const rivals = tasks.filter((other) => other !== task && (isActive(other) || isSuccessor(other, task)));
     const verdict = node === undefined ? 'stop' : verdictOf(tx, { task, node, rivals }, input);
     if (verdict === 'adopt' && node !== undefined) {
-      // A task that must leave its node does not displace a lost replacement, which may still run.
-      const isLeaving = isAlive(task) && !isFitFor(node, service);
-      const spared = rivals.filter((other) => isLeaving && isLostTask(other) && isAlive(other));
-      adopt({ task, node, rivals: rivals.filter((other) => !spared.includes(other)) }, plan);
-      if (spared.length > 0) {
-        wakeAt(plan, input.nowMs);
+      adopt({ task, node, rivals }, service, plan);
+      // The other lost tasks are judged against the new incumbent.
+      if (rivals.some(isLostTask)) {
+        wakeAt(plan, SERVICE, input.nowMs);
       }
       return;
     }
@@ -86,7 +102,7 @@ function planSlot(tx: ReadTx, input: LostInput, plan: TaskPlan): void {
       plan.explain.push({ taskId: task.id, reason: unfitReason('down', node, service) });
     }
     if (typeof verdict === 'number') {
-      wakeAt(plan, verdict);
+      wakeAt(plan, SERVICE, verdict);
     }
   }
 }
@@ -106,7 +122,7 @@ function verdictOf(tx: ReadTx, contest: Contest, input: LostInput): Verdict {
   }
   const windowEndMs = (task.lostAtMs ?? 0) + failoverSettingsOf(tx.cluster()).adoptionWindowMs;
   if (node.status.state === 'ready') {
-    return verdictAfterReturn(contest, { ...input, windowEndMs });
+    return verdictAfterReturn(tx, contest, { ...input, windowEndMs });
   }
   // A scheduled run cannot end while it has a lost task.
   if (service.schedule !== undefined && !runsAtMostOnce(tx, service)) {
@@ -116,9 +132,11 @@ function verdictOf(tx: ReadTx, contest: Contest, input: LostInput): Verdict {
 }
 
 function verdictAfterReturn(
-  { task, node, rivals }: Contest,
+  tx: ReadTx,
+  contest: Contest,
   { service, nowMs, windowEndMs }: LostInput & { readonly windowEndMs: number },
 ): Verdict {
+  const { task, node, rivals } = contest;
   const { sinceMs = nowMs } = node.status;
   // The time repair ignores up to a minute of skew, which is too long to keep a task without traffic.
   const isBackFor = (durationMs: number): boolean =>
@@ -128,51 +146,33 @@ function verdictAfterReturn(
     return sinceMs + REPORT_TIMEOUT_MS;
   }
   // A task that its node has not confirmed may have ended with a reboot, so it displaces no replacement.
-  const isUnconfirmed = isStatusStale(task.status);
+  const displaces = !isStatusStale(task.status) && isRunning(task) && canStay(contest, service);
   const serving = rivals.filter(isServingTask);
   if (serving.length === 0) {
-    return isUnconfirmed && rivals.some(isStarting)
-      ? 'wait'
-      : verdictWhileNoneServes({ task, node, rivals }, service);
+    // A task that has yet to start would overlap with one that is stopping.
+    const isInTheWay = (other: Task): boolean =>
+      isActive(other)
+        ? isStarting(other)
+        : !isRunning(task) &&
+          isAlive(other) &&
+          !isLostTask(other) &&
+          isNodeReachable(tx.get('node', other.nodeId ?? ''));
+    return displaces || !rivals.some(isInTheWay) ? 'adopt' : 'wait';
   }
-  const isPreferred =
-    !isUnconfirmed &&
+  if (
+    displaces &&
     sinceMs < windowEndMs &&
     isAvailable(task) &&
-    canStay({ task, node, rivals }, service) &&
-    serving.every((other) => isSuccessor(other, task));
-  if (!isPreferred) {
-    const provenAtMs = proofTime(task, serving, service);
-    return provenAtMs > nowMs ? provenAtMs : 'stop';
+    serving.every((other) => isSuccessor(other, task))
+  ) {
+    return isBackFor(STABLE_MS) ? 'adopt' : sinceMs + STABLE_MS;
   }
-  return isBackFor(STABLE_MS) ? 'adopt' : sinceMs + STABLE_MS;
-}
-
-/** With start-first, a task of the last good revision stays until a new one has run for the monitor period. */
-function proofTime(task: Task, serving: readonly Task[], service: Service): number {
-  const { order, monitorNs } = rolloutPolicy(service);
+  // As in any handover, a task of the last good revision yields to a candidate only when that has proved itself.
+  const isUnproven = (other: Task): boolean =>
+    other.specVersion === service.specVersion && !isProven(service, other);
   const isNeeded =
-    order === 'start-first' &&
-    isAvailable(task) &&
-    isLastGoodTask(service, task) &&
-    serving.every(({ specVersion }) => specVersion === service.specVersion);
-  return isNeeded ? Math.min(...serving.map(({ startedAtMs = 0 }) => startedAtMs)) + monitorNs / 1e6 : 0;
-}
-
-function verdictWhileNoneServes({ task, node, rivals }: Contest, service: Service): Verdict {
-  if (isRunning(task) && canStay({ task, node, rivals }, service)) {
-    return 'adopt';
-  }
-  if (rivals.some(isStarting)) {
-    return 'wait';
-  }
-  // An adoption would remove a lost replacement, which may be the only task that runs.
-  if (!isRunning(task) && rivals.some((other) => isLostTask(other) && isAlive(other))) {
-    return hasStarted(task) ? 'wait' : 'stop';
-  }
-  // An unproven task would occupy the slot, and keep the last good revision out of it.
-  const isUnproven = fallbackOf(service) !== undefined && task.specVersion === service.specVersion;
-  return isUnproven && !hasStarted(task) && isReplaceable(service) ? 'stop' : 'adopt';
+    isAvailable(task) && isLastGoodTask(service, task) && rolloutPolicy(service).order === 'start-first';
+  return isNeeded && serving.every(isUnproven) ? 'wait' : 'stop';
 }
 
 /** Whether an adoption would last. An update, a drain or a constraint would replace the task again at once. */
@@ -188,10 +188,7 @@ function canStay({ task, node, rivals }: Contest, service: Service): boolean {
 const isFitFor = (node: Node, { spec }: Service): boolean =>
   unfitCauseOf(node, constraintsOf(spec.task.placement)) === undefined;
 
-const hasStarted = (task: Task): boolean => compareTaskStates(task.status.state, 'starting') >= 0;
-
-const isStarting = (task: Task): boolean =>
-  task.desiredState === 'running' && compareTaskStates(task.status.state, 'assigned') >= 0 && isAlive(task);
+const isStarting = (task: Task): boolean => isActive(task) && mayBeRunning(task);
 
 const isSuccessor = (other: Task, lost: Task): boolean => byNewest(other, lost) < 0;
 
@@ -224,14 +221,19 @@ function isSuperseded(tx: ReadTx, { task, rivals }: Contest, service: Service): 
   );
 }
 
-function adopt({ task, node, rivals }: Contest, plan: TaskPlan): void {
+/** The task returns to its seat. Another lost task, which may run, gives way only to one that runs and can stay. */
+function adopt(contest: Contest, service: Service, plan: TaskPlan): void {
+  const { task, node, rivals } = contest;
   const name = nameOfNode(node);
-  for (const rival of rivals) {
-    const reason = isAlive(rival) ? { reason: { code: 'node.returned', params: { node: name } } } : {};
-    plan.stop.push({ taskId: rival.id, desiredState: 'remove', ...reason });
+  const isSecure = !isAlive(task) || (isRunning(task) && canStay(contest, service));
+  const isDisplaced = (rival: Task): boolean =>
+    (rival.isChallenger === task.isChallenger || !isAlive(task)) &&
+    (isSecure || !isLostTask(rival) || !isAlive(rival));
+  for (const rival of rivals.filter(isDisplaced)) {
+    const reason = isAlive(rival) ? { code: 'node.returned', params: { node: name } } : undefined;
+    plan.stop.push({ taskId: rival.id, desiredState: 'remove', reason });
   }
-  // A task that has not started waits again for its dependencies, its predecessor and its restart delay.
-  (plan.adopt ??= []).push({ taskId: task.id, desiredState: hasStarted(task) ? 'running' : 'ready' });
+  plan.adopt.push(task.id);
   plan.events.push({
     action: 'task.adopted',
     severity: 'info',

@@ -1,21 +1,17 @@
 import {
-  compareTaskStates,
   failoverSettingsOf,
   hasAutomaticFailover,
-  isLostTask,
   runsOncePerSlot,
   type Service,
   type Task,
   type TaskReason,
 } from '@skep/model';
-import { taskRoleOf } from '@skep/model/staged-update';
 import type { ReadTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
-import type { Explanation } from '../scheduler/explain.ts';
 import { scheduleSettingsOf } from '../schedules/settings.ts';
 import { targetServiceOf } from '../tasks/sidecars.ts';
-import { isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
+import { isActive, isAlive, isAssigned, isNodeReachable } from '../tasks/slot.ts';
 import { exclusiveClaims, isGlobal } from '../volumes/claims.ts';
 
 /** Whether a task of the service may start only when its predecessor is known to have stopped. */
@@ -65,7 +61,7 @@ export function startGate(tx: ReadTx, service: Service): (task: Task) => TaskRea
 export function atMostOnceServicesOn(tx: ReadTx, nodeId: string): string[] {
   const names = tx
     .tasksByNode(nodeId)
-    .filter((task) => isAlive(task) && compareTaskStates(task.status.state, 'assigned') >= 0)
+    .filter((task) => isAlive(task) && isAssigned(task))
     .filter(({ isLeased, oneOff }) => isLeased !== true && oneOff === undefined)
     .map(({ serviceName }) => serviceName);
   return [...new Set(names)].sort().filter((name) => {
@@ -79,37 +75,11 @@ function unconfirmedTasks(tx: ReadTx, { spec }: Service): Task[] {
   return tx
     .find('service', 'name', spec.name)
     .flatMap(({ id }) => tx.tasksByService(id))
-    .filter((task) => isAlive(task) && compareTaskStates(task.status.state, 'assigned') >= 0)
+    .filter((task) => isAlive(task) && isAssigned(task))
     .filter(
       (task) =>
         !isActive(task) ||
         tx.get('service', task.serviceId)?.pendingDelete === true ||
         (task.desiredState === 'running' && !isNodeReachable(tx.get('node', task.nodeId ?? ''))),
     );
-}
-
-/**
- * Returns a function that explains why a task must stay unassigned. An agent starts a task with the desired state
- * `running` at once, so the {@link startGate} applies to its placement. A replacement also waits while its original may
- * be adopted, or both would run on the node that has just returned.
- */
-export function placementGate(tx: ReadTx, service: Service): (task: Task) => Explanation | undefined {
-  const blockerOf = startGate(tx, service);
-  const isReturning = (other: Task): boolean =>
-    isLostTask(other) && tx.get('node', other.nodeId ?? '')?.status.state === 'ready';
-  return (task) => {
-    // Each set of a staged update has its own slots.
-    const isOriginal = (other: Task): boolean =>
-      isReturning(other) && taskRoleOf(service, other) === taskRoleOf(service, task);
-    const original = task.slot === 0 ? undefined : tx.tasksBySlot(service.id, task.slot).find(isOriginal);
-    if (original !== undefined) {
-      return waiting({ code: 'sched.adoption', params: { node: nodeTitle(tx, original.nodeId ?? '') } });
-    }
-    const reason = task.desiredState === 'running' ? blockerOf(task) : undefined;
-    return reason && waiting(reason);
-  };
-}
-
-function waiting(reason: TaskReason): Explanation {
-  return { text: `the previous task may still run on ${reason.params?.['node'] ?? ''}`, reason, counts: {} };
 }

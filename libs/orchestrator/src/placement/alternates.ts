@@ -1,7 +1,7 @@
 import { slotOrNodeOf, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
+import { rolloutPolicy } from '../tasks/rollout-policy.ts';
 import { sidecarTasksOf, targetTaskOf } from '../tasks/sidecars.ts';
 import { isActive } from '../tasks/slot.ts';
 

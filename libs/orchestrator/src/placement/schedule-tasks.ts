@@ -10,7 +10,6 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { placementGate } from '../failover/start-gates.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { demandOf, type Demand } from '../scheduler/demand.ts';
 import type { Explanation } from '../scheduler/explain.ts';
@@ -23,6 +22,7 @@ import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { alternatesOf, stopsFirst } from './alternates.ts';
 import { withServiceName } from './fit.ts';
+import { placementGate } from './placement-gate.ts';
 import { mayRestart, restartOf } from './restarts.ts';
 import {
   currentSidecarTasks,
@@ -177,10 +177,10 @@ function placeBatch(
       ...colocateWithReplaced(tx, nodes, { demand, result: scheduleGroup(nodes, demand, ids, tx.nowMs) }),
     );
   }
-  for (const { id, nodeId, replaces } of tasks) {
+  for (const { id, nodeId, cause } of tasks) {
     if (nodeId !== undefined) {
       // A global service has one task per node, so the per-node limit does not apply.
-      const maxReplicasPerNode = replaces === undefined ? 0 : demand.maxReplicasPerNode;
+      const maxReplicasPerNode = cause === 'move' ? demand.maxReplicasPerNode : 0;
       results.push(schedulePreassigned(nodes, { ...demand, maxReplicasPerNode }, { id, nodeId }));
     }
   }
@@ -195,10 +195,7 @@ function scheduleWithVolumes(tx: WriteTx, context: PlaceContext, task: Task): bo
     ? { ...demand, maxReplicasPerNode: demand.maxReplicasPerNode + 1 }
     : demand;
   // A task that still serves with its data is not traded for one without.
-  const isHandover =
-    task.generation !== undefined &&
-    task.jobIteration === undefined &&
-    tx.tasksBySlot(task.serviceId, task.slot).some(isServingTask);
+  const isHandover = isLeavingNode(task) && tx.tasksBySlot(task.serviceId, task.slot).some(isServingTask);
   const effective = { ...context, demand: effectiveDemand, ...(isHandover ? { canFailOver: false } : {}) };
   const first = placeWithVolumes(effective, task);
   const restart = mayRestart(demand, first.explanation?.reason.code) ? restartOf(tx, task) : undefined;
@@ -284,13 +281,17 @@ function withRestarts(
   ];
 }
 
-/** Returns the running task alongside which `task` starts in its slot. One of an earlier generation is leaving its node. */
+/** Whether a task is to replace an incumbent because of that task's node. */
+const isLeavingNode = ({ isChallenger, cause }: Task): boolean => isChallenger === true && cause !== 'update';
+
+/** Returns the running task alongside which `task` starts in its slot, and whose node it may share. */
 function predecessorOf(tx: WriteTx, task: Task | undefined): Task | undefined {
-  return task === undefined || (task.desiredState === 'ready' && stopsFirst(tx, task.serviceId))
+  return task === undefined ||
+    isLeavingNode(task) ||
+    (task.desiredState === 'ready' && stopsFirst(tx, task.serviceId))
     ? undefined
     : tx
         .tasksBySlot(task.serviceId, task.slot)
-        .filter(({ generation = 0 }) => generation >= (task.generation ?? 0))
         .find((other) => other.id !== task.id && isActive(other) && isRunning(other));
 }
 

@@ -12,7 +12,7 @@ import type { NewObject, ReadTx, WriteTx } from '@skep/store';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isBetweenRuns, isOff } from '../reconciler/start-order.ts';
 import type { Hold } from '../reconciler/task-plan.ts';
-import { isHeldJob } from '../tasks/good-revision.ts';
+import { isHeldJob } from '../tasks/revisions.ts';
 import { isAlive } from '../tasks/slot.ts';
 import { startTimeoutMs } from '../tasks/update-deadline.ts';
 import {

@@ -21,12 +21,11 @@ import {
   type TaskSpec,
 } from '@skep/model';
 import { completionsOf } from '@skep/model/job-completions';
+import { updateStrategyOf } from '@skep/model/update-strategy';
 import { ownedByProject, projectOf, type ReadTx } from '@skep/store';
 
-import { updateStrategyOf } from '@skep/model/update-strategy';
 import { matchesPlacement } from '../nodes/node-fitness.ts';
-import { CONCURRENT_RUNS_MAX } from '../schedules/advance.ts';
-import { scheduleLabelsOf, scheduleSettingsOf } from '../schedules/settings.ts';
+import { CONCURRENT_RUNS_MAX, scheduleLabelsOf, scheduleSettingsOf } from '../schedules/settings.ts';
 import { isActive } from '../tasks/slot.ts';
 import { isProjectNode, usedNodesOf } from './project-nodes.ts';
 

@@ -1,6 +1,5 @@
-import { expect, test } from 'vitest';
-
 import type { Task, TaskState } from '@skep/model';
+import { expect, test } from 'vitest';
 
 import { planReap } from './plan-reap.ts';
 
@@ -9,7 +8,9 @@ function tasksOf(...states: readonly TaskState[]): Task[] {
   return states.map((state, index) => ({
     id: `t${String(index)}`,
     version: index + 1,
-    createdAtMs: index,
+    attempt: index + 1,
+    // The clock does not order the tasks.
+    createdAtMs: -index,
     updatedAtMs: index,
     serviceId: 'service',
     serviceName: 'web',

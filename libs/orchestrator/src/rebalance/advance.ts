@@ -11,8 +11,8 @@ import type { RebalanceRun, RebalanceState, TaskMove } from '@skep/model/rebalan
 import type { ReadTx } from '@skep/store';
 
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
-import { handoverDeadlineMs } from '../reconciler/drain-handover.ts';
-import { STOP_WAIT_EXTRA_MS } from '../reconciler/reconcile-slot.ts';
+import { handoverDeadlineMs } from '../reconciler/handover.ts';
+import { STOP_WAIT_EXTRA_MS } from '../reconciler/slot-step.ts';
 import { FILTERS } from '../scheduler/filters.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
@@ -153,38 +153,29 @@ function observeTakeover(tx: ReadTx, move: TaskMove, old: Task | undefined, nowM
   return !isServing(task) && nowMs >= deadlineMs ? { ...move, state: 'failed', reason: 'timeout' } : move;
 }
 
+/** The reconciler decides whether the new task takes over. A move only withdraws it. */
 function observeStart(tx: ReadTx, move: TaskMove, nowMs: number): TaskMove {
   const [service, task] = [tx.get('service', move.serviceId), tx.get('task', move.newTaskId ?? '')];
-  if (service === undefined || task === undefined || !isActive(task)) {
+  if (service === undefined || task === undefined) {
     return { ...move, state: 'skipped', reason: 'replaced' };
+  }
+  if (task.isChallenger !== true) {
+    return observeStop(tx, { ...move, state: 'stopping' }, nowMs);
   }
   const failure = failureOf(tx, move, task, nowMs);
   if (failure !== undefined) {
     return defined({ ...move, state: 'failed', reason: failure, error: task.status.err?.slice(0, 300) });
   }
-  // If the old task is gone, the new one is all that the slot has.
-  const old = tx.get('task', move.taskId);
-  const isNeeded = task.desiredState === 'ready' ? old?.desiredState !== 'running' : !isServing(old);
-  const reason = serviceStayReason(tx, service);
-  if (reason !== undefined && !isNeeded) {
-    return { ...move, state: 'skipped', reason };
-  }
-  const isReady = canTakeOver(task, nowMs - monitorMsOf(service));
-  return isReady && tx.get('node', move.toNodeId)?.status.state === 'ready'
-    ? { ...move, state: 'stopping' }
-    : move;
+  // If the old task has stopped serving, the new one may be all that the slot has.
+  const isNeeded = isActive(task) && !isServing(tx.get('task', move.taskId));
+  const reason = serviceStayReason(tx, service) ?? (isActive(task) ? undefined : 'replaced');
+  return reason === undefined || isNeeded ? move : { ...move, state: 'skipped', reason };
 }
-
-/** Whether a new task has served since `sinceMs`, or with stop-first is prepared. */
-const canTakeOver = (task: Task, sinceMs: number): boolean =>
-  task.desiredState === 'ready'
-    ? task.status.state === 'ready'
-    : isServing(task) && (task.startedAtMs ?? task.updatedAtMs) <= sinceMs;
 
 function failureOf(tx: ReadTx, move: TaskMove, task: Task, nowMs: number): string | undefined {
   const node = tx.get('node', task.nodeId ?? '');
   const { err, container } = task.status;
-  if (!isAlive(task) || container?.health === 'unhealthy') {
+  if (hasExited(task) || container?.health === 'unhealthy') {
     return 'taskFailed';
   }
   if (
@@ -195,5 +186,5 @@ function failureOf(tx: ReadTx, move: TaskMove, task: Task, nowMs: number): strin
   ) {
     return 'targetUnavailable';
   }
-  return !isServing(task) && nowMs >= handoverDeadlineMs(task) ? 'timeout' : undefined;
+  return isActive(task) && !isServing(task) && nowMs >= handoverDeadlineMs(task) ? 'timeout' : undefined;
 }

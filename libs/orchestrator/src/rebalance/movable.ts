@@ -10,10 +10,10 @@ import { readinessCheckOf } from '@skep/model/readiness-check';
 import { hasSlotIdentity, updateOrderOf } from '@skep/model/update-order';
 import type { ReadTx } from '@skep/store';
 
-import { hostModePorts } from '../allocator/ports.ts';
 import { isReplaceable } from '../tasks/restart-policy.ts';
 import { isActive, isAvailable, isNodeReachable, isRetired } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { hostModePorts } from '../tasks/task-ports.ts';
 import { serviceClaims } from '../volumes/claims.ts';
 
 /** Returns why no task of a service may move, as a reason code. */
@@ -103,7 +103,7 @@ function isUpdating(tx: ReadTx, service: Service): boolean {
 }
 
 export const isServing = (task: Task | undefined): task is Task =>
-  task?.desiredState === 'running' && isAvailable(task);
+  task !== undefined && isActive(task) && isAvailable(task);
 
 /** Returns why a task of a movable service may not move, as a reason code. */
 export function taskStayReason(tx: ReadTx, task: Task): string | undefined {

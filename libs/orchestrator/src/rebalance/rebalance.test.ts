@@ -1,8 +1,7 @@
-import { describe, expect, test } from 'vitest';
-
 import { Prng } from '@skep/kernel';
 import { type ServiceSpec, type Task, type TaskStatus } from '@skep/model';
 import type { TaskMove } from '@skep/model/rebalance';
+import { describe, expect, test } from 'vitest';
 
 import {
   advanceRebalance,
@@ -20,6 +19,8 @@ import { planAutomatic, rebalanceStateOf } from './automatic.ts';
 import { planRebalance } from './plan.ts';
 
 const HOUR_MS = 3_600_000;
+/** After these rounds, the new task of a move runs, or is prepared, and has not taken over. */
+const UNTIL_RUNNING = 1;
 const replicas = (
   count: number,
   order: 'start-first' | 'stop-first' = 'start-first',
@@ -82,7 +83,8 @@ describe('a move', () => {
     const { taskId = '', newTaskId } = { ...cluster.moves[0] };
     cluster.setStatus(newTaskId, { state: 'running' });
     cluster.step();
-    cluster.settle();
+    // The period has passed, but the node has yet to confirm the task.
+    cluster.settle(1);
     expect(cluster.view.get('task', taskId)?.desiredState).toBe('running');
     cluster.finish();
     expect(cluster.nodesOf('web').sort()).toEqual(['a', 'b', 'c']);
@@ -95,7 +97,7 @@ describe('a move', () => {
       const cluster = new Skewed(aSpec('web', replicas(2)));
       const before = [...cluster.tasksBySlot('web').values()];
       cluster.start();
-      cluster.settle();
+      cluster.settle(UNTIL_RUNNING);
       cluster.setStatus(cluster.moves[0]?.newTaskId, status);
       cluster.finish();
       cluster.settle();
@@ -107,7 +109,7 @@ describe('a move', () => {
   test('keeps the new task if the old one fails, even when it is cancelled', () => {
     const cluster = new Skewed(aSpec('web', replicas(2)));
     cluster.start();
-    cluster.settle();
+    cluster.settle(UNTIL_RUNNING);
     cluster.setStatus(cluster.moves[0]?.taskId, { state: 'failed' });
     cluster.change(cancelRebalance);
     expect(cluster.tasksBySlot('web').get('2')?.id).toBe(cluster.moves[0]?.newTaskId);
@@ -121,7 +123,7 @@ describe('a move', () => {
       };
       const cluster = new Skewed(aSpec('web', { ...replicas(2), task }));
       cluster.start();
-      cluster.settle();
+      cluster.settle(UNTIL_RUNNING);
       const spec = { role: 'worker', availability: 'active', labels: { tier: 'typo' } } as const;
       cluster.change((tx) => nodeIds.map((id) => tx.patch('node', id, { spec })));
       return cluster;
@@ -129,9 +131,10 @@ describe('a move', () => {
     const desiredStates = ({ moves: [move], view }: Skewed) =>
       [move?.taskId, move?.newTaskId].map((id = '') => view.get('task', id)?.desiredState);
 
-    // Two controllers that each stop one of the tasks would empty the slot.
-    test('is not decided by the reconciler', () => {
-      expect(desiredStates(start('a', 'b', 'c'))).toEqual(['running', 'running']);
+    test('keeps the old task if no node matches', () => {
+      const cluster = start('a', 'b', 'c');
+      cluster.finish();
+      expect(desiredStates(cluster)[0]).toBe('running');
     });
 
     test('keeps the old task if the target does not match', () => {
@@ -147,7 +150,7 @@ describe('a move', () => {
     const before = cluster.view.list('task');
     cluster.start();
     expect(cluster.moves.map(({ state }) => state)).toEqual(['starting', 'starting', 'pending', 'pending']);
-    cluster.settle();
+    cluster.settle(UNTIL_RUNNING);
     expect(cluster.change(cancelRebalance).state).toBe('cancelled');
     expect(cluster.view.list('task')).toEqual(before);
   });
@@ -211,8 +214,9 @@ describe('a stop-first move', () => {
 
   test('stops nothing while another replica is down', () => {
     const cluster = start();
-    cluster.settle(3);
+    cluster.settle(UNTIL_RUNNING);
     cluster.setStatus(cluster.moves[1]?.taskId, { state: 'failed' });
+    cluster.settle(1);
     cluster.step();
     expect(cluster.moves[0]).toMatchObject({ state: 'skipped', reason: 'degraded' });
     expect(cluster.view.get('task', cluster.moves[0]?.taskId ?? '')?.desiredState).toBe('running');

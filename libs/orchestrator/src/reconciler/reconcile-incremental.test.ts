@@ -11,6 +11,7 @@ const SERVICE: Service = {
   updatedAtMs: 0,
   spec: aSpec('web', { mode: { type: 'replicated', replicas: 9 } }),
   specVersion: 1,
+  revisions: [{ specVersion: 1, state: 'good' }],
 };
 
 const taskOf = (slot: number, state: TaskState, desiredState: Task['desiredState']): Task => ({
@@ -46,7 +47,7 @@ describe('reconciling a single slot', () => {
     ['requires a full pass for a vacant slot', [taskOf(1, 'shutdown', 'shutdown')], undefined],
   ])('%s', (_name, tasks, created) => {
     const result = reconcileSlots({ ...input, tasksOf: () => tasks }, ['1']);
-    expect(result?.plan.create.length).toBe(created);
+    expect(result?.create.length).toBe(created);
   });
 });
 

@@ -1,6 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
-  isServingTask,
   isSidecar,
   isSuspended,
   isUpdateUnfinished,
@@ -9,20 +8,17 @@ import {
   type Task,
 } from '@skep/model';
 
-import { isSameRelease } from '../tasks/good-revision.ts';
-import { isGone, slotsByNode, slotsByNumber, type SlotFacts } from '../tasks/slot.ts';
-import { canBeUpdated } from './reconcile-global.ts';
-import { isShuttingDown } from './reconcile-replicated.ts';
-import { reconcileSlot } from './reconcile-slot.ts';
-import { isPreparedRetry } from './retry-queue.ts';
+import { isSameRelease } from '../tasks/revisions.ts';
+import { isGone, slotsByNode, slotsByNumber, type Slot } from '../tasks/slot.ts';
+import { judgeRevision } from './judge-revision.ts';
+import { fillSlot, planSlot } from './plan-slot.ts';
+import { emptySlot } from './reconcile-replicated.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
-import { rolloutOf, type Rollout } from './rollout.ts';
+import { needsAllSlots, nextSlots, ruleAtRest, ruleOnRollout, turnsOf, watchedOf } from './rollout.ts';
+import { allows, isOccupied } from './seats.ts';
 import { progressOf } from './slot-progress.ts';
-import { startedTaskOf } from './start-order.ts';
-import { startReadyTasks } from './start-ready.ts';
 import { isExcluded } from './task-fitness.ts';
-import { emptyPlan, wakeAt, type PendingScaleUp, type IncrementalInput, type TaskPlan } from './task-plan.ts';
-import { advanceRollout, needsAllSlots, planUpdate } from './update-plan.ts';
+import { emptyPlan, type IncrementalInput, type PendingScaleUp, type TaskPlan } from './task-plan.ts';
 
 /** What the passes over single slots need to know about the other slots of a service. */
 export interface SettledService extends Pick<TaskPlan, 'progress' | 'filledUpToSlot'> {
@@ -32,25 +28,26 @@ export interface SettledService extends Pick<TaskPlan, 'progress' | 'filledUpToS
 
 /**
  * Returns the state of a service that can be reconciled slot by slot once this full plan is applied. That requires that
- * only a scale-up remains, and that its slots are independent apart from a rollout. `tasks` are those after the plan.
+ * only a scale-up remains, and that its slots are independent apart from a rollout. `startedTask` finds the task that ends
+ * its wait for dependencies.
  */
 export function settledStateOf(
   service: Service,
   plan: TaskPlan,
-  tasks: readonly Task[],
+  startedTask: () => Task | undefined,
 ): SettledService | undefined {
   const { progress, filledUpToSlot } = plan;
   const canGrow = plan.growth !== undefined && progress === undefined;
   if (
     !hasIndependentSlots(service) ||
     plan.hasLinkedSlots === true ||
-    plan.updateStatus !== undefined ||
+    plan.ruling !== undefined ||
     (plan.hasMore === true && !canGrow)
   ) {
     return undefined;
   }
   const hasDependencies = startAfterOf(service.spec.labels).length > 0;
-  const started = hasDependencies ? startedTaskOf(service, tasks) : undefined;
+  const started = hasDependencies ? startedTask() : undefined;
   return hasDependencies && started === undefined
     ? undefined
     : { ...(progress && { progress }), filledUpToSlot, startedTaskId: started?.id };
@@ -69,7 +66,7 @@ const SCALE_FIELDS = {
   previousSpec: undefined,
   previousSpecVersion: undefined,
   priorGood: undefined,
-  isPreviousUnserved: undefined,
+  revisions: undefined,
   updateStatus: undefined,
   lastAutoscale: undefined,
   changedFrom: undefined,
@@ -90,51 +87,54 @@ export function addedReplicas(before: Service, after: Service): number {
   return isScale ? Math.max(0, to.replicas - from.replicas) : 0;
 }
 
-export interface IncrementalPlan {
-  readonly plan: TaskPlan;
-  /** When the next pass is due for each reconciled slot. */
-  readonly wakes: ReadonlyMap<string, number | undefined>;
-}
-
 /**
  * Reconciles only the given slots. The service must have been settled, and only its tasks and nodes may have
  * changed since. Updates `progress` for these slots and advances a rollout from it. Returns undefined if a full pass is
- * needed.
+ * needed, as for any ruling.
  */
 export function reconcileSlots(
   input: IncrementalInput,
-  slots: Iterable<string>,
+  keys: Iterable<string>,
   progress?: RolloutProgress,
-): IncrementalPlan | undefined {
+): TaskPlan | undefined {
   const plan = emptyPlan();
-  const rollout = rolloutOf(input, plan);
-  const wakes = new Map<string, number | undefined>();
-  for (const key of slots) {
-    plan.wakeAtMs = undefined;
-    const facts = reconcileSlotByKey(key, input, plan);
-    if (facts === 'unclear') {
+  const slots = new Set<Slot>();
+  for (const key of keys) {
+    const slot = slotOf(key, input);
+    if (slot === 'unclear') {
       return undefined;
     }
-    if (facts === 'gone') {
+    if (slot === 'gone') {
       progress?.delete(key);
-    } else if (progress !== undefined) {
-      progress.set(progressOf(facts, rollout));
-    } else if (!planWithoutRollout(facts, rollout)) {
-      return undefined;
+    } else {
+      slots.add(slot);
     }
-    wakes.set(key, plan.wakeAtMs);
   }
-  if (progress !== undefined) {
-    advanceRollout(progress, rollout);
+  const observed = [...slots].map((slot) => progressOf(slot, input));
+  observed.forEach((each) => progress?.set(each));
+  const ruling =
+    (progress === undefined ? ruleAtRest(observed, input, plan) : ruleOnRollout(progress, input, plan)) ??
+    judgeRevision(
+      observed.flatMap(({ slot }) => slot.tasks),
+      input,
+    );
+  if (ruling !== undefined) {
+    return undefined;
   }
-  return { plan, wakes };
+  const chosen = new Set(progress && nextSlots(progress, input, plan));
+  const takeTurn = turnsOf(input, () => {
+    // Only a rollout keeps track of the other slots.
+    plan.hasLinkedSlots = progress === undefined;
+    return progress === undefined
+      ? 0
+      : watchedOf(progress, input).watched.filter(({ isOut }) => isOut).length;
+  });
+  const withTurns = { ...input, takeTurn };
+  new Set([...slots, ...chosen]).forEach((slot) => planSlot(slot, withTurns, plan, chosen.has(slot)));
+  return plan.hasLinkedSlots === true ? undefined : plan;
 }
 
-function reconcileSlotByKey(
-  key: string,
-  input: IncrementalInput,
-  plan: TaskPlan,
-): SlotFacts | 'gone' | 'unclear' {
+function slotOf(key: string, input: IncrementalInput): Slot | 'gone' | 'unclear' {
   const { service } = input;
   const tasks = input.tasksOf(key).filter((task) => !isGone(task));
   const isGlobal = service.spec.mode.type === 'global';
@@ -143,29 +143,12 @@ function reconcileSlotByKey(
     return isGlobal ? 'unclear' : 'gone';
   }
   const [slot] = isGlobal ? slotsByNode(tasks) : slotsByNumber(tasks);
-  const mayBeQueued = tasks.some(isPreparedRetry) && tasks.some(isServingTask);
-  const slotInput = { ...input, tasks };
-  const needsOtherNodes = isGlobal && tasks.some((task) => isExcluded(task, slotInput));
-  if (slot === undefined || service.pendingDelete === true || mayBeQueued || needsOtherNodes) {
+  if (slot === undefined || service.pendingDelete === true || !isOccupied(slot, input)) {
     return 'unclear';
   }
-  const { facts, isOccupied } = reconcileSlot(slot, slotInput, plan);
-  if (!isOccupied || (isGlobal && !canBeUpdated(slot, input))) {
-    return 'unclear';
-  }
-  startReadyTasks(facts, input, plan);
-  return facts;
-}
-
-/** Stops the tasks that a paused rollout has replaced. Returns false if a rollout has to start. */
-function planWithoutRollout(facts: SlotFacts, rollout: Rollout): boolean {
-  const { plan } = rollout;
-  planUpdate([facts], rollout);
-  if (plan.rolloutWakeAtMs !== undefined) {
-    wakeAt(plan, plan.rolloutWakeAtMs);
-    plan.rolloutWakeAtMs = undefined;
-  }
-  return plan.updateStatus === undefined;
+  const needsOtherNodes =
+    isGlobal && (!allows(slot, service, input) || tasks.some((task) => isExcluded(task, input)));
+  return needsOtherNodes ? 'unclear' : slot;
 }
 
 /** Plans the next scale-up batch of a settled service. A full pass per batch would take quadratic time. */
@@ -176,12 +159,9 @@ export function continueScaleUp(input: IncrementalInput, { afterSlot, count }: P
   while (plan.create.length < batchSize) {
     slot += 1;
     const tasks = input.tasksOf(String(slot)).filter((task) => !isGone(task));
-    const [existing] = slotsByNumber(tasks);
-    const isTaken =
-      existing !== undefined && reconcileSlot(existing, { ...input, tasks }, emptyPlan()).isOccupied;
-    if (!isTaken) {
-      const hasToWait = existing !== undefined && isShuttingDown(existing, input);
-      plan.create.push({ slot, desiredState: hasToWait ? 'ready' : 'running' });
+    const [existing = emptySlot(slot)] = slotsByNumber(tasks);
+    if (!isOccupied(existing, input)) {
+      fillSlot(existing, input, plan);
     }
   }
   plan.filledUpToSlot = slot;

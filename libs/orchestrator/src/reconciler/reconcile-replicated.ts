@@ -1,160 +1,116 @@
-import { isNodeLocal, type Service, type Task } from '@skep/model';
+import { isNodeLocal, type Service } from '@skep/model';
 
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
-import { isRunning, slotsByNumber, stoppingTasks, type Slot, type SlotFacts } from '../tasks/slot.ts';
+import { replicasIn } from '../tasks/replicas.ts';
+import { isActive, isRunning, slotsByNumber, type Slot } from '../tasks/slot.ts';
 import { serviceClaims } from '../volumes/claims.ts';
-import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
-import { rolloutOf } from './rollout.ts';
-import { fillsWithLastGood } from './slot-revisions.ts';
-import { startReadyTasks } from './start-ready.ts';
+import { fillSlot } from './plan-slot.ts';
+import { planSlots } from './rollout.ts';
+import { isOccupied } from './seats.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
-import { planUpdate } from './update-plan.ts';
+
+/** The slots of a replicated service, by what a pass does with them. */
+export interface Replicas {
+  readonly input: ReconcileInput;
+  readonly staying: readonly Slot[];
+  readonly surplus: readonly Slot[];
+  readonly vacant: readonly Slot[];
+  /** The number of slots to fill. */
+  readonly missing: number;
+}
 
 /** Reconciles a replicated service: one slot per replica, each with one task of the current spec. */
-export function reconcileReplicated(input: ReconcileInput): TaskPlan {
+export function reconcileReplicated(base: ReconcileInput): TaskPlan {
   const plan = emptyPlan();
-  planUpdate(reconcileReplicas(input, plan), rolloutOf(input, plan));
+  const replicas = replicasOf(base);
+  if (planSlots(replicas.staying, { ...replicas.input, hasVacancies: replicas.missing > 0 }, plan)) {
+    scale(replicas, plan);
+  }
   return plan;
 }
 
-/** Fills, repairs and removes slots, but replaces no outdated task. Returns the slots that stay. */
-export function reconcileReplicas(base: ReconcileInput, plan: TaskPlan): SlotFacts[] {
+export function replicasOf(base: ReconcileInput): Replicas {
   const slots = slotsByNumber(base.tasks);
-  const overNodeLimit = tasksOverNodeLimit(base.service, slots);
-  const input: ReconcileInput = { ...base, overNodeLimit, fitnessCache: new Map() };
-  if (overNodeLimit.size > 0) {
-    plan.hasLinkedSlots = true;
-  }
-  const occupied: SlotResult[] = [];
-  const vacant: Slot[] = [];
-  for (const slot of slots) {
-    const upkeep = reconcileSlot(slot, input, plan);
-    if (upkeep.isOccupied) {
-      occupied.push(upkeep);
-    } else {
-      vacant.push(slot);
-    }
-  }
-  const replicas = replicasOf(input.service);
-  const staying = occupied.length > replicas ? scaleDown(input.service, occupied, plan) : occupied;
-  if (staying.length < replicas) {
-    scaleUp({ input, plan, staying, vacant, count: replicas - staying.length });
-  }
-  const facts = staying.map((upkeep) => upkeep.facts);
-  plan.filledUpToSlot = lastFilledSlot([...facts.map(({ slot }) => slot), ...plan.create], vacant);
-  for (const slot of facts) {
-    startReadyTasks(slot, input, plan);
-  }
-  return facts;
+  const input = { ...base, overNodeLimit: tasksOverNodeLimit(base.service, slots), fitnessCache: new Map() };
+  const byUse = Map.groupBy(slots, (slot) => isOccupied(slot, input));
+  const count = replicasIn(base.service.spec);
+  const occupied = byUse.get(true) ?? [];
+  const ranked = occupied.length > count ? byWorth(occupied, base.service) : occupied;
+  return {
+    input,
+    staying: ranked.slice(0, count),
+    surplus: ranked.slice(count),
+    vacant: byUse.get(false) ?? [],
+    missing: Math.max(0, count - occupied.length),
+  };
 }
 
-function lastFilledSlot(
-  filled: readonly { readonly slot: number }[],
-  vacant: readonly Slot[],
-): number | undefined {
-  const taken = new Set(filled.map(({ slot }) => slot));
+/**
+ * A scale-down removes slots without a running task first, then those on the nodes with the most replicas, then the highest
+ * numbers. A service with local volumes always loses its highest numbers, so that it uses the same volumes after it is removed
+ * and recreated.
+ */
+function byWorth(slots: readonly Slot[], service: Service): readonly Slot[] {
+  if (serviceClaims(service).some(isNodeLocal)) {
+    return slots;
+  }
+  const countByNode = new Map<string | undefined, number>();
+  return slots
+    .map((slot) => {
+      const nodeId = slot.tasks.find((task) => isActive(task) && isRunning(task))?.nodeId;
+      const place = (countByNode.get(nodeId) ?? 0) + 1;
+      countByNode.set(nodeId, place);
+      return { slot, isIdle: nodeId === undefined, place };
+    })
+    .sort((a, b) => Number(a.isIdle) - Number(b.isIdle) || a.place - b.place)
+    .map(({ slot }) => slot);
+}
+
+/** Removes the surplus slots with their history, and fills the missing ones. */
+export function scale(replicas: Replicas, plan: TaskPlan): void {
+  const { input, staying, surplus, vacant } = replicas;
+  surplus
+    .slice(-STOP_MAX)
+    .flatMap(({ tasks }) => tasks.filter(({ desiredState }) => desiredState !== 'remove'))
+    .forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'remove' }));
+  plan.hasMore ||= surplus.length > STOP_MAX;
+  plan.hasLinkedSlots ||= (input.overNodeLimit?.size ?? 0) > 0;
+  const taken = new Set(staying.map(({ slot }) => slot));
+  scaleUp(replicas, taken, plan);
   let last = 0;
   while (taken.has(last + 1)) {
     last += 1;
   }
-  return vacant.some((slot) => isEmptied(slot) && !taken.has(slot.slot)) ? undefined : last;
+  plan.filledUpToSlot = vacant.some((slot) => isEmptied(slot) && !taken.has(slot.slot)) ? undefined : last;
 }
 
-function replicasOf(service: Service): number {
-  return service.spec.mode.type === 'replicated' ? service.spec.mode.replicas : 0;
-}
+/** Whether a stack stop or a failed release has emptied a slot, without removing it. */
+const isEmptied = ({ tasks: [latest] }: Slot): boolean =>
+  latest !== undefined && latest.desiredState !== 'remove';
 
-interface ScaleUp {
-  readonly input: ReconcileInput;
-  readonly plan: TaskPlan;
-  readonly staying: readonly SlotResult[];
-  readonly vacant: readonly Slot[];
-  readonly count: number;
-}
+export const emptySlot = (slot: number): Slot => ({ key: String(slot), slot, tasks: [] });
 
-/**
- * Plans tasks in the slots that a stack stop or a failed release has emptied, then in the lowest free ones. A new task waits if an old one is
- * still stopping in its slot.
- */
-function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
-  const taken = new Set(staying.map(({ facts }) => facts.slot.slot));
-  const stopping = new Set(vacant.filter((slot) => isShuttingDown(slot, input)).map(({ slot }) => slot));
-  const revision = fillsWithLastGood(input) ? { isLastGood: true } : {};
-  const batchSize = Math.min(count, input.createMax);
+/** Fills the emptied slots first, and then the lowest free numbers. */
+function scaleUp({ input, vacant, missing }: Replicas, taken: Set<number>, plan: TaskPlan): void {
+  const batchSize = Math.min(missing, input.createMax);
   const emptied = vacant.filter(isEmptied);
-  for (const { slot } of emptied.slice(0, batchSize)) {
-    taken.add(slot);
-    plan.create.push({ ...revision, slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
-  }
-  let slot = 0;
-  for (let created = emptied.length; created < batchSize; created += 1) {
+  const byNumber = new Map(vacant.map((slot) => [slot.slot, slot]));
+  let number = 0;
+  const nextFree = (): Slot => {
     do {
-      slot += 1;
-    } while (taken.has(slot));
-    taken.add(slot);
-    plan.create.push({ ...revision, slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
+      number += 1;
+    } while (taken.has(number));
+    return byNumber.get(number) ?? emptySlot(number);
+  };
+  for (let index = 0; index < batchSize; index += 1) {
+    const slot = emptied[index] ?? nextFree();
+    taken.add(slot.slot);
+    fillSlot(slot, input, plan);
   }
-  if (batchSize < count) {
+  if (batchSize < missing) {
     plan.hasMore = true;
-    if (emptied.length <= batchSize && revision.isLastGood !== true) {
-      plan.growth = { afterSlot: slot, count: count - batchSize };
-    }
-  }
-}
-
-/** Whether a task was shut down without its slot being removed. */
-const isShutDown = (task: Task): boolean => task.desiredState === 'shutdown';
-
-const isEmptied = ({ tasks: [latest] }: Slot): boolean => latest !== undefined && isShutDown(latest);
-
-/** Whether a new task in a vacant slot has to wait for an old one. */
-export const isShuttingDown = (slot: Slot, { node }: Pick<ReconcileInput, 'node'>): boolean =>
-  stoppingTasks(slot, node).some(isShutDown);
-
-/**
- * Removes slots without a running task first, then those on the nodes with the most replicas, then the highest numbers.
- * A service with local volumes always loses its highest numbers, so that it uses the same volumes after it is removed
- * and recreated.
- */
-function scaleDown(service: Service, slots: readonly SlotResult[], plan: TaskPlan): SlotResult[] {
-  const replicas = replicasOf(service);
-  const hasData = serviceClaims(service).some(isNodeLocal);
-  const countByNode = new Map<string, number>();
-  const ranked = [...slots]
-    .sort((a, b) => a.facts.slot.slot - b.facts.slot.slot)
-    .map((upkeep) => {
-      const running = [...upkeep.facts.current, ...upkeep.facts.outdated].find(isRunning);
-      const nodeId = running?.nodeId ?? '';
-      const rankOnNode = (countByNode.get(nodeId) ?? 0) + 1;
-      countByNode.set(nodeId, rankOnNode);
-      return { upkeep, isRunning: running !== undefined, place: rankOnNode };
-    })
-    .sort(
-      (a, b) =>
-        (hasData ? 0 : Number(b.isRunning) - Number(a.isRunning) || a.place - b.place) ||
-        a.upkeep.facts.slot.slot - b.upkeep.facts.slot.slot,
-    );
-  const surplus = new Set(ranked.slice(replicas).map(({ upkeep }) => upkeep.facts.slot));
-  const created = new Set(
-    slots.filter(({ facts }) => surplus.has(facts.slot)).flatMap((upkeep) => upkeep.created),
-  );
-  plan.create.splice(0, plan.create.length, ...plan.create.filter((task) => !created.has(task)));
-  const leaving = [...surplus].slice(-STOP_MAX);
-  removeSlots(leaving, plan);
-  if (leaving.length < surplus.size) {
-    plan.hasMore = true;
-  }
-  return ranked.slice(0, replicas).map(({ upkeep }) => upkeep);
-}
-
-/** Marks all tasks of the slots for removal, including their history. */
-function removeSlots(slots: readonly Slot[], plan: TaskPlan): void {
-  const tasks = slots.flatMap((slot) => slot.tasks);
-  const ids = new Set(tasks.map(({ id }) => id));
-  plan.stop.splice(0, plan.stop.length, ...plan.stop.filter(({ taskId }) => !ids.has(taskId)));
-  for (const { id, desiredState } of tasks) {
-    if (desiredState !== 'remove') {
-      plan.stop.push({ taskId: id, desiredState: 'remove' });
+    if (emptied.length <= batchSize) {
+      plan.growth = { afterSlot: number, count: missing - batchSize };
     }
   }
 }

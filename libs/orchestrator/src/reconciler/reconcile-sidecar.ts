@@ -1,14 +1,11 @@
-import { slotOrNodeOf, type Task } from '@skep/model';
+import { hasReleaseFailed, slotOrNodeOf, type Task } from '@skep/model';
 
-import { hasReleaseFailed, hasSamePlacement } from '../tasks/good-revision.ts';
-import { byNewest, isActive, stoppingTasks, type Slot, type SlotFacts } from '../tasks/slot.ts';
-import { reconcileSlot } from './reconcile-slot.ts';
-import { rolloutOf } from './rollout.ts';
-import { fillsWithLastGood } from './slot-revisions.ts';
-import { startReadyTasks } from './start-ready.ts';
-import { positionOf } from './successor.ts';
+import { hasSamePlacement } from '../tasks/revisions.ts';
+import { byNewest, isActive, stoppingTasks, type Slot } from '../tasks/slot.ts';
+import { fillSlot } from './plan-slot.ts';
+import { planSlots } from './rollout.ts';
+import { isOccupied } from './seats.ts';
 import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
-import { planUpdate } from './update-plan.ts';
 
 /**
  * Reconciles a sidecar, which has one slot for each active task of its target. Restarts and updates of the sidecar happen
@@ -16,51 +13,37 @@ import { planUpdate } from './update-plan.ts';
  */
 export function reconcileSidecar(input: ReconcileInput, targets: readonly Task[]): TaskPlan {
   const plan = emptyPlan();
-  const byTarget = Map.groupBy(input.tasks.toSorted(byNewest), ({ targetTaskId }) => targetTaskId);
-  const byReplica = Map.groupBy(input.tasks, slotOrNodeOf);
-  const isLastGood = startsWithLastGood(input);
-  const slots: SlotFacts[] = [];
-  for (const target of targets.filter(isActive)) {
-    const slot = slotOf(target, byTarget.get(target.id) ?? []);
-    const { facts, isOccupied } = reconcileSlot(slot, input, plan);
-    const replicaTasks = byReplica.get(slotOrNodeOf(target)) ?? [];
-    if (isOccupied) {
-      slots.push({ ...facts, replicaTasks });
-    } else if (plan.create.length < input.createMax) {
-      plan.create.push({ ...positionOf(slot), desiredState: 'ready', isLastGood });
-    } else {
-      plan.hasMore = true;
-    }
-    if (target.desiredState === 'running') {
+  const { service, tasks, node, createMax } = input;
+  const byTarget = Map.groupBy(tasks.toSorted(byNewest), ({ targetTaskId }) => targetTaskId);
+  const byReplica = Map.groupBy(tasks, slotOrNodeOf);
+  const slots = targets.filter(isActive).map((target): Slot => {
+    const { id, slot, nodeId, desiredState } = target;
+    const position = {
+      key: id,
+      slot,
+      targetTaskId: id,
+      ...(slot === 0 && nodeId !== undefined && { nodeId }),
+    };
+    return {
+      ...position,
+      tasks: byTarget.get(id) ?? [],
       // The sidecar of the target's predecessor may still write to the same volumes.
-      const earlier = stoppingTasks({ ...slot, tasks: replicaTasks }, input.node);
-      startReadyTasks({ ...facts, stopping: [...facts.stopping, ...earlier] }, input, plan);
-    }
+      predecessors: stoppingTasks({ ...position, tasks: byReplica.get(slotOrNodeOf(target)) ?? [] }, node),
+      isWaiting: desiredState !== 'running',
+    };
+  });
+  const byUse = Map.groupBy(slots, (slot) => isOccupied(slot, input));
+  const [occupied = [], vacant = []] = [byUse.get(true), byUse.get(false)];
+  if (!planSlots(occupied, { ...input, hasVacancies: vacant.length > 0 }, plan)) {
+    return plan;
   }
-  // A slot that is filled in this pass is unavailable, but the update would not count it against its parallelism.
-  if (slots.length < targets.filter(isActive).length) {
-    plan.hasMore = true;
-  } else {
-    planUpdate(slots, rolloutOf(input, plan));
-  }
-  // Only `startReadyTasks` knows when the task of a slot may start.
-  return { ...plan, create: plan.create.map((task) => ({ ...task, desiredState: 'ready' })) };
-}
-
-function slotOf({ id, slot, nodeId }: Task, tasks: readonly Task[]): Slot {
-  return {
-    key: id,
-    slot,
-    targetTaskId: id,
-    tasks,
-    ...(slot === 0 && nodeId !== undefined ? { nodeId } : {}),
-  };
-}
-
-/** New placement rules can take effect only with a new task of the target, so that task must not get the old ones. */
-function startsWithLastGood(input: ReconcileInput): boolean {
-  const { service } = input;
+  // New placement rules can take effect only with a new task of the target, so that task must not get the old ones.
   const isMoving =
     !hasSamePlacement(service.spec, (service.lastGood ?? service).spec) && !hasReleaseFailed(service);
-  return !isMoving && fillsWithLastGood(input);
+  for (const slot of vacant.slice(0, createMax)) {
+    const history = byReplica.get(slotOrNodeOf(slot)) ?? [];
+    fillSlot(slot, input, plan, { history, ...(isMoving && { revision: service }) });
+  }
+  plan.hasMore = vacant.length > createMax;
+  return plan;
 }

@@ -1,16 +1,26 @@
-import { CRASH_LOOP_COUNT_MIN, hasExited, isUpdateUnfinished, type Task } from '@skep/model';
+import { CRASH_LOOP_COUNT_MIN, hasExited, isLostTask, isUpdateUnfinished, type Task } from '@skep/model';
 
-import { taskSetsOf, type TaskSet } from '../staged/task-sets.ts';
-import { replicasIn } from '../tasks/autoscale-policy.ts';
-import { isActive, isAvailable, isNodeReachable, isRunning, type SlotFacts } from '../tasks/slot.ts';
-import { reconcileReplicas, reconcileReplicated } from './reconcile-replicated.ts';
+import { taskSetsOf } from '../staged/task-sets.ts';
+import { replicasIn } from '../tasks/replicas.ts';
+import { isActive, isAlive, isAvailable, isNodeReachable, isRunning, type Slot } from '../tasks/slot.ts';
+import { judgeRevision } from './judge-revision.ts';
+import { reconcileReplicated, replicasOf, scale, type Replicas } from './reconcile-replicated.ts';
+import { ruleOnFailures, ruleOnHold } from './rollout-failure.ts';
 import { watchAll } from './rollout-progress.ts';
-import { stagedRolloutOf, type Rollout } from './rollout.ts';
+import { keepSlots } from './rollout.ts';
+import { finalTaskOf } from './seats.ts';
 import { progressOf, type SlotProgress } from './slot-progress.ts';
 import { evictionCauseOf } from './task-fitness.ts';
-import { emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
-import { applyFailureAction } from './update-failure.ts';
-import { awaitHold } from './update-plan.ts';
+import {
+  SERVICE,
+  emptyPlan,
+  wakeAt,
+  type ReconcileInput,
+  type Ruling,
+  type SlotInput,
+  type TaskPlan,
+  type TaskSet,
+} from './task-plan.ts';
 
 /**
  * Reconciles a service that has the record of a canary or blue-green update. Until the switch, the last good revision
@@ -20,52 +30,45 @@ export function reconcileStaged(input: ReconcileInput): TaskPlan {
   const { live, trial, spare } = taskSetsOf(input.service, input.tasks);
   const plan =
     trial === undefined ? reconcileReplicated({ ...input, ...live }) : reconcileBoth(input, live, trial);
-  stopSpares(spare, live, input, plan);
+  if (plan.ruling === undefined) {
+    stopSpares(spare, live, input, plan);
+  }
   return plan;
 }
 
 function reconcileBoth(input: ReconcileInput, live: TaskSet, trial: TaskSet): TaskPlan {
-  const good = emptyPlan();
-  reconcileReplicas({ ...input, ...live, hold: undefined }, good).forEach((facts) =>
-    stopOutdated(facts, good),
-  );
   const plan = emptyPlan();
-  const rollout = stagedRolloutOf(input, plan);
-  const slots: SlotFacts[] =
-    input.hold === undefined || trial.tasks.length > 0 ? reconcileReplicas({ ...input, ...trial }, plan) : [];
-  if (input.hold !== undefined) {
-    awaitHold(input.hold, rollout);
-  } else if (isUpdateUnfinished(input.service)) {
-    applyFailureAction(watchAll(slots.map((facts) => trialProgressOf(facts, rollout))), rollout);
+  const onTrial = replicasOf({ ...input, ...trial });
+  const ruling = ruleOnTrial(onTrial, input, plan) ?? judgeRevision(trial.tasks, input);
+  if (ruling !== undefined) {
+    return { ...plan, ruling };
   }
-  return {
-    ...plan,
-    create: [...good.create.map((task) => ({ ...task, isLastGood: true })), ...plan.create],
-    stop: [...good.stop, ...plan.stop],
-    start: [...good.start, ...plan.start],
-    explain: [...good.explain, ...plan.explain],
-    events: [...good.events, ...plan.events],
-    wakeAtMs:
-      good.wakeAtMs === undefined ? plan.wakeAtMs : Math.min(good.wakeAtMs, plan.wakeAtMs ?? Infinity),
-    hasMore: good.hasMore === true || plan.hasMore === true,
-  };
+  const isHeld = input.hold !== undefined && trial.tasks.length === 0;
+  for (const replicas of [replicasOf({ ...input, ...live, hold: undefined }), ...(isHeld ? [] : [onTrial])]) {
+    keepSlots(replicas.staying, replicas.input, plan);
+    scale(replicas, plan);
+  }
+  return plan;
 }
 
-/** A release can interrupt a rollback. The tasks that it was about to stop are then in the live set. */
-function stopOutdated({ current, outdated, isUnconfirmed }: SlotFacts, plan: TaskPlan): void {
-  if (current.some(isAvailable) && isUnconfirmed !== true) {
-    outdated.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
+function ruleOnTrial({ staying }: Replicas, input: ReconcileInput, plan: TaskPlan): Ruling | undefined {
+  if (input.hold !== undefined) {
+    return ruleOnHold(input.hold, input, plan);
   }
+  return isUpdateUnfinished(input.service)
+    ? ruleOnFailures(watchAll(staying.map((slot) => trialProgressOf(slot, input))), input, plan)
+    : undefined;
 }
 
 /**
  * A slot on trial is watched until the switch. After the monitor period, one exit may be a fault of the node, so only a
  * crash loop or an exit without a restart is a failure.
  */
-function trialProgressOf(facts: SlotFacts, rollout: Rollout): SlotProgress {
-  const progress = progressOf(facts, rollout);
-  const isLooping = facts.current.some(({ loop }) => (loop?.count ?? 0) >= CRASH_LOOP_COUNT_MIN);
-  const exited = isLooping || facts.isFinished ? facts.slot.tasks.find(hasExited) : undefined;
+function trialProgressOf(slot: Slot, input: SlotInput): SlotProgress {
+  const progress = progressOf(slot, input);
+  const { next } = progress;
+  const isLooping = next !== undefined && isAlive(next) && (next.loop?.count ?? 0) >= CRASH_LOOP_COUNT_MIN;
+  const exited = isLooping || finalTaskOf(slot, input) !== undefined ? slot.tasks.find(hasExited) : undefined;
   const crashed = exited?.startedAtMs === undefined ? undefined : exited;
   return { ...progress, phase: 'moving', failedTask: progress.failedTask ?? crashed };
 }
@@ -77,7 +80,7 @@ function stopSpares(spare: readonly Task[], live: TaskSet, input: ReconcileInput
   const isKept = specVersion === service.specVersion && nowMs < keepUntilMs;
   const replicas = replicasIn(live.service.spec);
   const serves = (task: Task): boolean =>
-    task.desiredState === 'running' && isAvailable(task) && isNodeReachable(node(task.nodeId ?? ''));
+    isActive(task) && isAvailable(task) && isNodeReachable(node(task.nodeId ?? ''));
   const isNeeded = replicas > 0 && (isKept || !live.tasks.some(serves));
   const mustLeave = (task: Task): boolean => {
     const cause = evictionCauseOf(task, input);
@@ -87,11 +90,11 @@ function stopSpares(spare: readonly Task[], live: TaskSet, input: ReconcileInput
   for (const task of spare.filter(({ desiredState }) => desiredState !== 'remove')) {
     if (isActive(task) ? !(isNeeded && isRunning(task)) || mustLeave(task) : task.slot > replicas) {
       plan.stop.push({ taskId: task.id, desiredState: task.slot > replicas ? 'remove' : 'shutdown' });
-    } else if (task.lostAtMs !== undefined) {
+    } else if (isLostTask(task)) {
       plan.stop.push({ taskId: task.id, desiredState: 'shutdown' });
     }
   }
   if (isKept) {
-    wakeAt(plan, keepUntilMs);
+    wakeAt(plan, SERVICE, keepUntilMs);
   }
 }

@@ -3,8 +3,8 @@ import type { ReadTx } from '@skep/store';
 
 import { targetServiceOf } from '../tasks/sidecars.ts';
 import { isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
-import { STOP_WAIT_EXTRA_MS } from './reconcile-slot.ts';
-import { STOP_MAX, emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+import { STOP_WAIT_EXTRA_MS } from './slot-step.ts';
+import { SERVICE, STOP_MAX, emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 /** How often a stopped service polls its dependents. */
 const POLL_MS = 250;
@@ -14,7 +14,7 @@ export function reconcileStopped({ tasks, hasRunningDependents, nowMs }: Reconci
   const plan = emptyPlan();
   const active = tasks.filter(isActive);
   if (active.length > 0 && hasRunningDependents?.() === true) {
-    wakeAt(plan, nowMs + POLL_MS);
+    wakeAt(plan, SERVICE, nowMs + POLL_MS);
     return plan;
   }
   for (const task of active.slice(0, STOP_MAX)) {

@@ -18,6 +18,7 @@ function slotsExamined(replicas: number): number {
     ...old,
     spec: { ...spec, task: { container: { image: 'next' } } },
     specVersion: 2,
+    revisions: [{ specVersion: 2, state: 'candidate', hasServed: true }],
     updateStatus: { state: 'updating', startedAtMs: 0, message: '' },
   };
   const taskOf = (slot: number): Task => ({
@@ -29,6 +30,7 @@ function slotsExamined(replicas: number): number {
     ),
     status: { state: 'running', atMs: 0, message: '' },
     startedAtMs: 1,
+    proof: 'confirmed',
   });
   const input = { service, node, nowMs: 10_000, createMax: 200 };
   const tasks = Array.from({ length: replicas }, (_, index) => taskOf(index + 1));
@@ -41,11 +43,11 @@ function slotsExamined(replicas: number): number {
       },
     });
   const slots = reconcileReplicated({ ...input, tasks }).progress?.all() ?? [];
-  const progress = new RolloutProgress(slots.map((slot) => traced({ ...slot, facts: traced(slot.facts) })));
+  const progress = new RolloutProgress(slots.map((slot) => traced({ ...slot, slot: traced(slot.slot) })));
   const step = () => reconcileSlots({ ...input, tasksOf: (slot) => [taskOf(Number(slot))] }, ['1'], progress);
   step();
   examined.clear();
-  expect(step()?.plan.create).toMatchObject([{ slot: replicas / 2 + 1 }]);
+  expect(step()?.create).toMatchObject([{ slot: replicas / 2 + 1 }]);
   return examined.size;
 }
 

@@ -1,4 +1,4 @@
-import { isAvailable, type Slot, type SlotFacts } from '../tasks/slot.ts';
+import { isAvailable, type Slot } from '../tasks/slot.ts';
 import type { SlotProgress } from './slot-progress.ts';
 
 /** The slots that can affect the next step of a rollout. `watched` may include others too. */
@@ -21,13 +21,11 @@ export class RolloutProgress {
   readonly #slots = new Map<string, SlotProgress>();
   readonly #watched = new Set<SlotProgress>();
   /** The dirty slots. The next one to replace is last. */
-  readonly #queue: SlotFacts[];
+  readonly #queue: SlotProgress[];
 
   constructor(slots: readonly SlotProgress[]) {
     slots.forEach((progress) => this.#add(progress));
-    this.#queue = slots
-      .flatMap(({ phase, facts }) => (phase === 'dirty' ? facts : []))
-      .sort((a, b) => byReplacementOrder(b, a));
+    this.#queue = slots.filter(({ phase }) => phase === 'dirty').sort((a, b) => byReplacementOrder(b, a));
   }
 
   get dirtyCount(): number {
@@ -35,7 +33,7 @@ export class RolloutProgress {
   }
 
   /** Returns the next slots to replace. */
-  nextDirty(count: number): SlotFacts[] {
+  nextDirty(count: number): SlotProgress[] {
     return this.#queue.slice(Math.max(0, this.#queue.length - count)).reverse();
   }
 
@@ -50,15 +48,15 @@ export class RolloutProgress {
         this.#watched.delete(progress);
       }
     }
-    const watched = [...this.#watched].sort((a, b) => bySlot(a.facts.slot, b.facts.slot));
+    const watched = [...this.#watched].sort((a, b) => bySlot(a.slot, b.slot));
     return { watched, total: this.#slots.size };
   }
 
   set(progress: SlotProgress): void {
-    this.delete(progress.facts.slot.key);
+    this.delete(progress.slot.key);
     this.#add(progress);
     if (progress.phase === 'dirty') {
-      this.#queue.splice(this.#positionOf(progress.facts), 0, progress.facts);
+      this.#queue.splice(this.#positionOf(progress), 0, progress);
     }
   }
 
@@ -70,21 +68,21 @@ export class RolloutProgress {
     this.#slots.delete(key);
     this.#watched.delete(progress);
     if (progress.phase === 'dirty') {
-      this.#queue.splice(this.#positionOf(progress.facts), 1);
+      this.#queue.splice(this.#positionOf(progress), 1);
     }
   }
 
   #add(progress: SlotProgress): void {
-    this.#slots.set(progress.facts.slot.key, progress);
+    this.#slots.set(progress.slot.key, progress);
     this.#watched.add(progress);
   }
 
   /** Returns where a slot is in the queue, or where it belongs. */
-  #positionOf(facts: SlotFacts): number {
+  #positionOf(progress: SlotProgress): number {
     let [low, high] = [0, this.#queue.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (byReplacementOrder(this.#queue[middle] ?? facts, facts) > 0) {
+      if (byReplacementOrder(this.#queue[middle] ?? progress, progress) > 0) {
         low = middle + 1;
       } else {
         high = middle;
@@ -94,28 +92,27 @@ export class RolloutProgress {
   }
 }
 
-const isQuiet = ({ phase, failedTask, stopOldAtMs, facts }: SlotProgress): boolean =>
-  phase !== 'moving' && failedTask === undefined && stopOldAtMs === undefined && facts.stopping.length === 0;
+const isQuiet = ({ phase, failedTask, isStopping, isOut }: SlotProgress): boolean =>
+  (phase === 'dirty' || phase === 'done') && failedTask === undefined && !isStopping && !isOut;
 
 const RANKS = { idle: 0, standby: 1, serving: 2, blocked: 3 } as const;
 
 /**
- * Orders slots without an available task first, and slots that may have to wait for disk space last. Standbys precede
+ * Orders slots without an available task first, and blocked ones last. Standbys precede
  * the ready tasks, so that the traffic moves only once.
  */
-function byReplacementOrder(a: SlotFacts, b: SlotFacts): number {
+function byReplacementOrder(a: SlotProgress, b: SlotProgress): number {
   return rankOf(a) - rankOf(b) || bySlot(a.slot, b.slot);
 }
 
-function rankOf({ isOnFullDisk, outdated }: SlotFacts): number {
-  const task = outdated.find(isAvailable);
-  if (isOnFullDisk === true) {
+function rankOf({ isBlocked, old }: SlotProgress): number {
+  if (isBlocked) {
     return RANKS.blocked;
   }
-  if (task === undefined) {
+  if (old === undefined || !isAvailable(old)) {
     return RANKS.idle;
   }
-  return task.status.readiness === 'standby' ? RANKS.standby : RANKS.serving;
+  return old.status.readiness === 'standby' ? RANKS.standby : RANKS.serving;
 }
 
 function bySlot(a: Slot, b: Slot): number {

@@ -1,7 +1,7 @@
 // Keeps a sidecar and its target consistent, before and after their slots are reconciled.
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
-  compareTaskStates,
+  NODE_DOWN_REASON,
   isLostTask,
   isServingTask,
   isSidecar,
@@ -22,10 +22,10 @@ import {
   withTargetReplicas,
   canJoin,
 } from '../tasks/sidecars.ts';
-import { isActive, isAlive, isRunning } from '../tasks/slot.ts';
+import { isActive, isAlive, isAssigned, isRunning } from '../tasks/slot.ts';
 import { evictionOf } from '../volumes/holds.ts';
 import type { VolumeIndex } from '../volumes/volume-index.ts';
-import { emptyPlan, type StopTask, type TaskPlan } from './task-plan.ts';
+import { emptyPlan, type TaskPlan } from './task-plan.ts';
 
 /** Updates the replica count of a sidecar, or `Service.hasExclusiveSidecar` of a target, and returns the service. */
 export function syncSidecarFields(tx: WriteTx, service: Service): Service {
@@ -59,25 +59,27 @@ export function followTargets(tx: ReadTx, tasks: readonly Task[]): TaskPlan {
       plan.stop.push({ taskId: task.id, desiredState: 'remove' });
     } else if (isActive(target)) {
       if (isLostTask(task)) {
-        const hasStarted = compareTaskStates(task.status.state, 'starting') >= 0;
-        (plan.adopt ??= []).push({ taskId: task.id, desiredState: hasStarted ? 'running' : 'ready' });
+        plan.adopt.push(task.id);
       }
     } else if (isActive(task) || (isLostTask(task) && !isLostTask(target))) {
-      plan.stop.push(stopWith(task, target));
+      leaveWith(task, target, plan);
     }
   }
   return plan;
 }
 
-function stopWith(task: Task, target: Task): StopTask {
-  const { reason } = target.status;
-  return defined({
-    taskId: task.id,
-    desiredState: 'shutdown',
-    isLost: isLostTask(target) && isAlive(task),
-    isInterrupted: target.isInterrupted === true && isAlive(task),
-    reason: isAlive(task) && reason?.code.startsWith('node.') === true ? reason : undefined,
-  });
+function leaveWith(task: Task, target: Task, plan: TaskPlan): void {
+  const taskId = task.id;
+  const reason =
+    isAlive(task) && target.status.reason?.code.startsWith('node.') === true
+      ? target.status.reason
+      : undefined;
+  if (isLostTask(target) && isAlive(task) && isAssigned(task)) {
+    plan.lose.push({ taskId, reason: reason ?? { code: NODE_DOWN_REASON } });
+  } else {
+    const isInterrupted = target.isInterrupted === true && isAlive(task);
+    plan.stop.push({ taskId, desiredState: 'shutdown', isInterrupted, reason });
+  }
 }
 
 /**
@@ -99,8 +101,7 @@ export function syncAwaitedSidecars(tx: WriteTx, sidecar: Service, targets: read
 /** Returns why a task must leave its node for one of its sidecars, which cannot leave alone. */
 export function sidecarEvictionOf(index: VolumeIndex, target: Task): TaskReason | undefined {
   const { tx } = index;
-  const isPlaced = (task: Task): boolean =>
-    isActive(task) && compareTaskStates(task.status.state, 'assigned') >= 0;
+  const isPlaced = (task: Task): boolean => isActive(task) && isAssigned(task);
   let exclusion: TaskReason | undefined;
   for (const task of sidecarTasksOf(tx, target).filter(isPlaced)) {
     const [service, node] = [tx.get('service', task.serviceId), tx.get('node', task.nodeId ?? '')];

@@ -1,232 +1,139 @@
-import { compareTaskStates, hasExited, type GoodRevision, type Service, type Task } from '@skep/model';
-import { isFailingReadiness } from '@skep/model/readiness-check';
+import { hasExited, isRollbackRollout, type Task } from '@skep/model';
 
+import { isOnFullDisk } from '../nodes/disk-pressure.ts';
+import { hasPassed, isFailure } from '../tasks/proof.ts';
 import { hasSucceeded, mayHeal } from '../tasks/restart-policy.ts';
+import { rollbackTargetOf } from '../tasks/revisions.ts';
 import {
   byNewest,
   isAlive,
+  isAssigned,
   isAvailable,
-  isRunning,
-  isRunningFor,
-  isActive,
+  isPrepared,
   predatesStop,
-  type SlotFacts,
+  stoppingTasks,
+  type Slot,
 } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { ATTEMPTS_MAX, ownDeadlineMs } from '../tasks/update-deadline.ts';
-import type { RolloutPolicy } from './rollout-policy.ts';
+import { isOutOfService, pressureOn } from './handover.ts';
+import { finalTaskOf, seatsOf } from './seats.ts';
+import { afterEnd } from './task-exit.ts';
+import { isUpToDate } from './task-fitness.ts';
+import type { SlotInput } from './task-plan.ts';
 
-export interface RolloutView {
-  readonly service: Service;
-  readonly policy: RolloutPolicy;
-  readonly nowMs: number;
-  readonly isRollback: boolean;
-  /** The revision that a failure restores. Absent if a failure pauses the rollout. */
-  readonly rollbackTo: GoodRevision | undefined;
-}
-
+/** What a rollout observes in a slot, before any decision of the pass. */
 export interface SlotProgress {
-  readonly facts: SlotFacts;
+  readonly slot: Slot;
   /**
-   * `dirty`: not yet replaced. `moving`: the new task is not running or not ready, or is still monitored next to the old one.
-   * `done`: the new task has succeeded or failed.
+   * `dirty`: not yet replaced. `moving`: the new task has not taken over, or does not serve yet. `monitored`: it has yet to prove
+   * itself. `done`: it has succeeded or failed.
    */
-  readonly phase: 'dirty' | 'moving' | 'done';
-  /** When the first new task started or terminated. */
-  readonly doneAtMs?: number | undefined;
-  readonly failedTask?: Task | undefined;
-  /** Since when the new task is retried, if that does not count as a failure yet. */
-  readonly failingSinceMs?: number | undefined;
-  /** When the old task can stop. Absent if there is no old task, or no new task is running. */
-  readonly stopOldAtMs?: number | undefined;
+  readonly phase: 'dirty' | 'moving' | 'monitored' | 'done';
+  /** The incumbent, if it has to be replaced. */
+  readonly old: Task | undefined;
+  /** The task of the current revision. */
+  readonly next: Task | undefined;
+  readonly failedTask: Task | undefined;
+  /** When the update's task started or failed. The delay counts from then. */
+  readonly doneAtMs: number | undefined;
+  readonly isStopping: boolean;
+  readonly isOut: boolean;
+  /** The old task is being drained, or runs on a node without disk space for its replacement. */
+  readonly isBlocked: boolean;
 }
 
-export function progressOf(facts: SlotFacts, rollout: RolloutView): SlotProgress {
-  // A rollback keeps the tasks of its revision. It monitors those that follow a crash like new ones.
-  const isMonitored = (task: Task): boolean =>
-    task.loop !== undefined && task.nodeId !== undefined && facts.current.includes(task);
-  const newTasks = facts.slot.tasks.filter(
-    (task) => task.specVersion === rollout.service.specVersion || isMonitored(task),
-  );
-  const [only] = newTasks;
-  return only?.startedAtMs !== undefined && hasOnlyNewTask(facts, newTasks)
-    ? { facts, phase: 'done', doneAtMs: only.startedAtMs }
-    : computeProgress(facts, newTasks, rollout);
-}
-
-function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: RolloutView): SlotProgress {
-  const { service } = rollout;
-  const hasCurrent = facts.current.length > 0 || facts.hasSuccessor;
-  const failures = newTasks.filter((task) => isFailure(task, rollout));
-  const failedTask = failures.find((task) => !isForgiven(task, facts, rollout));
-  // A new task that failed without a replacement has exhausted the restart policy. Another one would fail too.
-  const isExhausted = failedTask !== undefined && newTasks.slice(0, 1).some(hasExited);
-  if (!hasCurrent && !isExhausted && needsReplacement(facts, newTasks, service)) {
-    return { facts, phase: 'dirty', failedTask };
-  }
-  const doneTimes = (
-    failedTask === undefined
-      ? newTasks.filter((task) => !failures.includes(task) && !wasUndone(task, facts))
-      : newTasks
-  )
-    .map((task, index, tasks) => doneTime(task, hasCurrent, tasks[index - 1]))
-    .filter((time) => time !== undefined);
-  const stopOldAtMs = releaseTime(facts, newTasks, rollout);
-  const isDone =
-    failedTask !== undefined ||
-    (isAddition(facts, service) && failures.length === 0) ||
-    ((doneTimes.length > 0 || needsNoTask(facts, newTasks)) &&
-      !isUnready(facts, newTasks) &&
-      canStopOld(facts, stopOldAtMs, rollout.nowMs));
+export function progressOf(slot: Slot, input: SlotInput): SlotProgress {
+  const seats = seatsOf(slot, input);
+  const { incumbent, challenger } = seats;
+  const old = incumbent && !isUpToDate(incumbent, input) ? incumbent : undefined;
+  const contender = old === undefined ? (incumbent ?? challenger) : challenger;
+  const next = contender && isUpToDate(contender, input) ? contender : undefined;
+  const failedTask = failureIn(slot, next, input);
+  const started = next?.cause === 'update' ? next.startedAtMs : undefined;
   return {
-    facts,
-    phase: isDone ? 'done' : 'moving',
-    doneAtMs: doneTimes.length > 0 ? Math.min(...doneTimes) : undefined,
+    slot,
+    phase: next === undefined ? phaseWithoutTask(slot, old, input) : phaseOf(next, failedTask, input),
+    old,
+    next,
     failedTask,
-    failingSinceMs: failingSince(facts),
-    stopOldAtMs,
+    doneAtMs: failedTask === undefined ? started : (failedTask.startedAtMs ?? failedTask.endedAtMs),
+    isStopping: stoppingTasks(slot, input.node).length > 0,
+    isOut: isOutOfService(slot, input),
+    isBlocked:
+      old !== undefined && (isOnFullDisk(old, input.node) || pressureOn(slot, seats, input) === 'drain'),
   };
 }
 
-const needsReplacement = (facts: SlotFacts, newTasks: readonly Task[], service: Service): boolean =>
-  (facts.outdated.length > 0 || isFinishedOutdated(facts, service)) &&
-  !newTasks.some((task) => hasSucceeded(service, task));
+function phaseOf(next: Task, failedTask: Task | undefined, { service }: SlotInput): SlotProgress['phase'] {
+  if (failedTask !== undefined) {
+    return 'done';
+  }
+  if (next.isChallenger === true) {
+    return 'moving';
+  }
+  if (hasPassed(service, next)) {
+    return 'done';
+  }
+  if (next.cause === 'update' && !isAvailable(next)) {
+    return 'moving';
+  }
+  // A task that the update has not traded for another one can wait for a node without holding it up.
+  const isWaiting = !isAssigned(next) || next.status.reason?.code.startsWith('sched.') === true;
+  return isWaiting ? 'done' : 'monitored';
+}
 
-const isUnready = ({ current }: SlotFacts, newTasks: readonly Task[]): boolean =>
-  current.some((task) => isFailingReadiness(task) && newTasks.includes(task));
+function phaseWithoutTask(slot: Slot, old: Task | undefined, input: SlotInput): SlotProgress['phase'] {
+  const { service } = input;
+  const last = slot.tasks.find(({ specVersion }) => specVersion === service.specVersion);
+  if (last !== undefined && isFinal(last, input)) {
+    return 'done';
+  }
+  const final = old === undefined ? finalTaskOf(slot, input) : undefined;
+  // A resumed update reruns a failed one-shot task, even though the spec is unchanged.
+  const isRerun = (task: Task): boolean =>
+    service.updateStatus?.state === 'updating' &&
+    task.specVersion !== service.specVersion &&
+    !hasSucceeded(service, task);
+  return old !== undefined || (final !== undefined && (isRerun(final) || !isTaskCurrent(service, final)))
+    ? 'dirty'
+    : 'done';
+}
 
-const failingSince = ({ current }: SlotFacts): number | undefined =>
-  current.find((task) => !isPrepared(task))?.loop?.sinceMs;
+/** Whether a task has exited and the restart policy ends the attempts. */
+const isFinal = (task: Task, input: SlotInput): boolean =>
+  hasExited(task) && afterEnd(task, input).next === undefined;
 
-/** Whether the slot returned to an earlier revision after this task, so that it has to be replaced again. */
-const wasUndone = (task: Task, { slot }: SlotFacts): boolean =>
-  !isActive(task) &&
-  slot.tasks.some((other) => other.specVersion < task.specVersion && byNewest(other, task) < 0);
-
-/** Whether a slot already runs the current spec, or stays as it is. */
-const needsNoTask = ({ current, hasSuccessor }: SlotFacts, newTasks: readonly Task[]): boolean =>
-  current.some(isRunning) || (newTasks.length === 0 && !hasSuccessor);
-
-/** Whether a task's node has accepted it, and it has not terminated. */
-export const isPrepared = (task: Task): boolean =>
-  isAlive(task) && compareTaskStates(task.status.state, 'ready') >= 0;
+/** Returns the oldest failure that counts. A rollback keeps the tasks of its revision, and watches those in a crash loop. */
+function failureIn(slot: Slot, next: Task | undefined, input: SlotInput): Task | undefined {
+  const { service } = input;
+  return slot.tasks.findLast(
+    (task) =>
+      !isAlive(task) &&
+      (task.specVersion === service.specVersion || (task === next && task.loop !== undefined)) &&
+      isFailure(service, task) &&
+      !isForgiven(task, slot, input),
+  );
+}
 
 /** Whether a failed task does not count, because a retry has succeeded or may still succeed. */
-function isForgiven(task: Task, facts: SlotFacts, { service, isRollback, rollbackTo }: RolloutView): boolean {
-  const isRetry = (other: Task): boolean => byNewest(other, task) < 0 && hasPassedPrepare(other, task);
+function isForgiven(task: Task, slot: Slot, input: SlotInput): boolean {
+  const { service } = input;
+  const isHealed = (retry: Task): boolean =>
+    retry.specVersion === task.specVersion &&
+    byNewest(retry, task) < 0 &&
+    (isPrepared(retry) ||
+      retry.startedAtMs !== undefined ||
+      (hasExited(retry) && retry.status.state !== 'rejected'));
   // The stop of a stack ends the retries, so the update makes another attempt after the start.
-  if (mayHeal(task) && (predatesStop(service, task) || facts.slot.tasks.some(isRetry))) {
+  if (mayHeal(task) && (predatesStop(service, task) || slot.tasks.some(isHealed))) {
     return true;
   }
-  if (facts.current.length === 0 && !facts.hasSuccessor) {
-    return false;
-  }
   const hasAttemptsLeft = (task.loop?.count ?? 0) + 1 < ATTEMPTS_MAX;
-  if (isRollback || service.updateStatus?.isRevisionRollback === true) {
-    return hasAttemptsLeft;
-  }
-  return (
-    rollbackTo !== undefined &&
-    mayHeal(task) &&
-    (hasAttemptsLeft || ownDeadlineMs(service.spec) !== undefined)
-  );
-}
-
-const hasPassedPrepare = (retry: Task, rejected: Task): boolean =>
-  retry.specVersion === rejected.specVersion &&
-  (isPrepared(retry) ||
-    (hasExited(retry) && retry.status.state !== 'rejected') ||
-    retry.startedAtMs !== undefined);
-
-/** Fast path: the slot has exactly one new task, which is running. This holds for most slots of a large service. */
-function hasOnlyNewTask({ current, outdated }: SlotFacts, newTasks: readonly Task[]): boolean {
-  return (
-    newTasks.length === 1 &&
-    current.length === 1 &&
-    outdated.length === 0 &&
-    current.every((task) => task === newTasks[0] && isAvailable(task))
-  );
-}
-
-function isFinishedOutdated(facts: SlotFacts, service: Service): boolean {
-  const [latest] = facts.slot.tasks;
-  if (!facts.isFinished || latest === undefined) {
-    return false;
-  }
-  // A resumed update reruns a failed one-shot task, even though the spec is unchanged.
-  const isRetried =
-    service.updateStatus?.state === 'updating' &&
-    latest.specVersion !== service.specVersion &&
-    !hasSucceeded(service, latest);
-  return isRetried || !isTaskCurrent(service, latest);
-}
-
-/** When the old task can stop. A one-shot task that has succeeded replaces it too. */
-function releaseTime(
-  facts: SlotFacts,
-  newTasks: readonly Task[],
-  { service, policy }: RolloutView,
-): number | undefined {
-  return facts.outdated.length === 0 || facts.isUnconfirmed === true
-    ? undefined
-    : (takeoverTime(facts, policy) ?? newTasks.find((task) => hasSucceeded(service, task))?.endedAtMs);
-}
-
-/** Whether the same update added this slot. It replaces nothing, so other slots do not wait for it. */
-function isAddition(
-  { slot, replicaTasks = slot.tasks }: SlotFacts,
-  { spec, previousSpec, specVersion }: Service,
-): boolean {
-  const hasGrown =
-    spec.mode.type === 'replicated' &&
-    previousSpec?.mode.type === 'replicated' &&
-    spec.mode.replicas > previousSpec.mode.replicas;
-  return hasGrown && replicaTasks.every((task) => task.specVersion === specVersion);
-}
-
-/** With start-first, the old task stays until the new one has run for the monitor period. */
-function takeoverTime({ current, outdated }: SlotFacts, policy: RolloutPolicy): number | undefined {
-  const started = current.filter(isAvailable).map(({ startedAtMs }) => startedAtMs ?? 0);
-  if (outdated.length === 0 || started.length === 0) {
-    return undefined;
-  }
-  return Math.min(...started) + (policy.order === 'start-first' ? policy.monitorNs / 1e6 : 0);
-}
-
-function canStopOld(
-  { outdated, isFallingBack }: SlotFacts,
-  stopOldAtMs: number | undefined,
-  nowMs: number,
-): boolean {
-  return (
-    (outdated.length === 0 && isFallingBack !== true) || (stopOldAtMs !== undefined && stopOldAtMs <= nowMs)
-  );
-}
-
-/** Whether a new task of the slot has run for the monitor period. */
-export function hasPassedMonitor({ current }: SlotFacts, { policy, nowMs }: RolloutView): boolean {
-  return current.some((task) => isRunningFor(task, policy.monitorNs / 1e6, nowMs));
-}
-
-/**
- * Returns when a task started, or terminated without starting. A task that was stopped before it ran, as in a drain,
- * defers to its replacement. Otherwise the next batch would start while the slot is down. The same applies to a task
- * that was stopped while starting, because it never receives traffic.
- */
-function doneTime(task: Task, hasReplacement: boolean, next: Task | undefined): number | undefined {
-  const hasServed = isActive(task) || next === undefined || (task.startedAtMs ?? 0) < next.createdAtMs;
-  if (task.startedAtMs !== undefined && hasServed) {
-    return task.startedAtMs;
-  }
-  const defersToNext = hasReplacement && !hasExited(task);
-  return isAlive(task) || defersToNext ? undefined : task.endedAtMs;
-}
-
-/** A new task that exited within the monitor period, unless it is a one-shot that succeeded. */
-function isFailure(task: Task, { service, policy }: RolloutView): boolean {
-  if (!hasExited(task) || hasSucceeded(service, task)) {
-    return false;
-  }
-  const ranMs = task.startedAtMs === undefined ? 0 : (task.endedAtMs ?? 0) - task.startedAtMs;
-  return ranMs <= policy.monitorNs / 1e6;
+  const isRetried = isRollbackRollout(service)
+    ? hasAttemptsLeft
+    : mayHeal(task) &&
+      rollbackTargetOf(service) !== undefined &&
+      (hasAttemptsLeft || ownDeadlineMs(service.spec) !== undefined);
+  return isRetried && !isFinal(task, input);
 }

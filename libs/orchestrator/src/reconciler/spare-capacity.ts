@@ -1,8 +1,8 @@
 import type { Task } from '@skep/model';
 
+import { isRollback, rolloutPolicy } from '../tasks/rollout-policy.ts';
 import type { RolloutProgress, WatchedSlots } from './rollout-progress.ts';
-import type { Rollout } from './rollout.ts';
-import { wakeRollout } from './task-plan.ts';
+import { ROLLOUT, wakeAt, type Ruling, type SlotInput, type TaskPlan } from './task-plan.ts';
 
 /** Other services of the same deploy may use the spare capacity for a while. */
 const WAIT_MS = 30_000;
@@ -13,40 +13,37 @@ const lacksCapacity = ({ status: { state, reason } }: Task): boolean =>
 
 /**
  * Switches a rollout that is `start-first` only by default to `stop-first`, if no replacement fits alongside its old task.
- * Otherwise the service could be neither updated nor rolled back. Returns true if it did.
+ * Otherwise the service could be neither updated nor rolled back.
  */
-export function switchToStopFirst(
+export function ruleOnSpareCapacity(
   progress: RolloutProgress,
   { watched }: WatchedSlots,
-  rollout: Rollout,
-): boolean {
-  const { service, policy, plan, nowMs } = rollout;
+  { service, nowMs }: SlotInput,
+  plan: TaskPlan,
+): Ruling | undefined {
   const { spec, updateStatus } = service;
   const isByDefault =
-    policy.order === 'start-first' && spec[rollout.isRollback ? 'rollback' : 'update']?.order === undefined;
-  if (!isByDefault || updateStatus === undefined || watched.some(({ facts }) => facts.stopping.length > 0)) {
-    return false;
+    rolloutPolicy(service).order === 'start-first' &&
+    spec[isRollback(service) ? 'rollback' : 'update']?.order === undefined;
+  if (!isByDefault || updateStatus === undefined || watched.some(({ isStopping }) => isStopping)) {
+    return undefined;
   }
-  const waiting = watched.flatMap(({ phase, facts }) => (phase === 'moving' ? facts.current : []));
+  const waiting = watched.flatMap(({ phase, next }) => (phase === 'moving' ? (next ?? []) : []));
   if (waiting.length === 0 || !waiting.every(lacksCapacity)) {
-    return false;
+    return undefined;
   }
   // The last old task may have freed its resources just now.
   const freedAtMs = progress
     .all()
-    .flatMap(({ phase, facts }) => (phase === 'done' ? facts.slot.tasks : []))
+    .flatMap(({ phase, slot }) => (phase === 'done' ? slot.tasks : []))
     .map(({ endedAtMs = 0 }) => endedAtMs);
   const changedAtMs = [...freedAtMs, ...waiting.map(({ createdAtMs }) => createdAtMs)].reduce((a, b) =>
     Math.max(a, b),
   );
   if (nowMs < changedAtMs + WAIT_MS) {
-    wakeRollout(plan, changedAtMs + WAIT_MS);
-    return false;
+    wakeAt(plan, ROLLOUT, changedAtMs + WAIT_MS);
+    return undefined;
   }
-  plan.updateStatus = {
-    ...updateStatus,
-    lacksSpareCapacity: true,
-    message: `${updateStatus.message}; continuing stop-first, because no additional task fits`,
-  };
-  return true;
+  const message = `${updateStatus.message}; continuing stop-first, because no additional task fits`;
+  return { updateStatus: { ...updateStatus, lacksSpareCapacity: true, message } };
 }

@@ -4,6 +4,7 @@ import {
   CRASH_LOOP_COUNT_FAILED,
   crashLoopOf,
   hasExited,
+  isEstablished,
   isLostTask,
   isUpdatePaused,
   isUpdateUnfinished,
@@ -21,8 +22,8 @@ import {
 import { passesReadiness } from '@skep/model/readiness-check';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { runsOnce, withRunRevision } from '../tasks/good-revision.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
+import { runsOnce, withRunRevision } from '../tasks/revisions.ts';
 import { targetServiceOf } from '../tasks/sidecars.ts';
 import { needsUnfinishedRun } from '../tasks/skipped-run.ts';
 import { isAlive, isRunning, isActive, slotsByNode, slotsByNumber, predatesStop } from '../tasks/slot.ts';
@@ -183,7 +184,7 @@ function hasStarted(service: Service, task: Task): boolean {
   return (
     service.jobIteration === undefined &&
     (hasRun ||
-      service.lastGood?.specVersion === service.specVersion ||
+      (isEstablished(service) && isUpdateUnfinished(service)) ||
       (isActive(task) && isRunning(task))) &&
     isTaskCurrent(service, task)
   );

@@ -1,6 +1,6 @@
 import {
-  compareTaskStates,
   constraintsOf,
+  isUpdateUnfinished,
   serviceOfTask,
   type Service,
   type Task,
@@ -8,39 +8,34 @@ import {
 } from '@skep/model';
 
 import { matchesPlacement, unfitCauseOf, type UnfitCause } from '../nodes/node-fitness.ts';
-import { fallbackOf, hasSamePlacement } from '../tasks/good-revision.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
-import { isActive, isAlive, isAvailable, isRunning } from '../tasks/slot.ts';
+import { hasSamePlacement } from '../tasks/revisions.ts';
+import { isActive, isAssigned, isAvailable, isRunning, mayBeRunning } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
-import type { ReconcileInput } from './task-plan.ts';
+import type { SlotInput } from './task-plan.ts';
 
 /** Why a task is evicted: a cause on its node, or a reason that concerns a volume. */
 export type Eviction = UnfitCause | TaskReason;
 
 /** Whether the cause is a constraint of the task, or of one of its sidecars. */
-const isConstraint = (cause: Eviction | undefined): boolean =>
+export const isConstraint = (cause: Eviction | undefined): boolean =>
   typeof cause === 'object' ? cause.code === 'sched.constraint' : cause === 'constraint';
 
-/** Reports arrive late, so an assigned task with the desired state `running` may be healthy already. */
-const mayHaveStarted = (task: Task): boolean =>
-  isAlive(task) &&
-  compareTaskStates(task.status.state, task.desiredState === 'running' ? 'assigned' : 'starting') >= 0;
-
 /** Whether a task runs on a node that no longer matches its constraints, and has no other reason to leave. */
-export const isExcluded = (task: Task, input: ReconcileInput): boolean =>
-  isActive(task) && mayHaveStarted(task) && isConstraint(leaveCauseOf(task, input));
+export const isExcluded = (task: Task, input: SlotInput): boolean =>
+  isActive(task) && mayBeRunning(task) && isConstraint(leaveCauseOf(task, input));
 
 /**
  * Returns why a task must leave its node. New placement rules do not evict: the rollout replaces such tasks. An excluded
- * task stays if nothing can replace it, and otherwise until its replacement is ready; see `handoverOf`.
+ * task stays if nothing can replace it, and otherwise until its replacement is ready; see `pressureOn`.
  */
-export function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | undefined {
+export function evictionCauseOf(task: Task, input: SlotInput): Eviction | undefined {
   const cause = leaveCauseOf(task, input);
-  return isConstraint(cause) && mayHaveStarted(task) && isIrreplaceable(task, input) ? undefined : cause;
+  return isConstraint(cause) && mayBeRunning(task) && isIrreplaceable(task, input) ? undefined : cause;
 }
 
 /** A job would repeat its work on another node. A global service has no replacements, so any task on a matching node counts. */
-function isIrreplaceable(task: Task, { service, runsOnMatchingNode }: ReconcileInput): boolean {
+function isIrreplaceable(task: Task, { service, runsOnMatchingNode }: SlotInput): boolean {
   if (service.spec.mode.type === 'global') {
     return runsOnMatchingNode?.() !== true;
   }
@@ -48,19 +43,18 @@ function isIrreplaceable(task: Task, { service, runsOnMatchingNode }: ReconcileI
 }
 
 /** Whether a task serves, or has done its work, on a node where it may stay. */
-export const servesOnMatchingNode = (task: Task, input: ReconcileInput): boolean =>
+export const servesOnMatchingNode = (task: Task, input: SlotInput): boolean =>
   ((isActive(task) && isAvailable(task)) ||
     (hasSucceeded(input.service, task) && isTaskCurrent(input.service, task))) &&
   leaveCauseOf(task, input) === undefined;
 
-function leaveCauseOf(task: Task, input: ReconcileInput): Eviction | undefined {
+function leaveCauseOf(task: Task, input: SlotInput): Eviction | undefined {
   // A sidecar leaves together with its target; see `sidecarEvictionOf`.
   if (task.nodeId === undefined || task.targetTaskId !== undefined) {
     return undefined;
   }
   // A disconnected node cannot report a start, so such a task would never get traffic. A pending task waits for its node.
-  const isAssigned = compareTaskStates(task.status.state, 'assigned') >= 0;
-  if (isAssigned && !isRunning(task) && input.node(task.nodeId)?.status.state === 'disconnected') {
+  if (isAssigned(task) && !isRunning(task) && input.node(task.nodeId)?.status.state === 'disconnected') {
     return 'down';
   }
   const cause =
@@ -71,7 +65,7 @@ function leaveCauseOf(task: Task, input: ReconcileInput): Eviction | undefined {
 }
 
 /** A volume takes precedence over a constraint, because it cannot wait for a replacement. */
-function mostUrgentCause(task: Task, cause: UnfitCause, input: ReconcileInput): Eviction {
+function mostUrgentCause(task: Task, cause: UnfitCause, input: SlotInput): Eviction {
   const urgent = cause === 'constraint' ? input.eviction?.(task) : undefined;
   return urgent === undefined || isConstraint(urgent) ? cause : urgent;
 }
@@ -79,7 +73,7 @@ function mostUrgentCause(task: Task, cause: UnfitCause, input: ReconcileInput): 
 /** Caches the result per node, because many tasks share a node. */
 function cachedUnfitCause(
   nodeId: string,
-  { service, node, fitnessCache }: ReconcileInput,
+  { service, node, fitnessCache }: SlotInput,
 ): UnfitCause | undefined {
   const cached = fitnessCache?.get(nodeId);
   if (cached !== undefined) {
@@ -90,10 +84,14 @@ function cachedUnfitCause(
   return unfit;
 }
 
+/** Whether tasks of earlier revisions may still follow their own placement rules. */
+export const isRolloutOpen = (service: Service): boolean =>
+  service.lastGood !== undefined || isUpdateUnfinished(service);
+
 /** Whether a task follows the placement rules of an earlier revision, and not those that are being rolled out. */
-function isDisplaced(task: Task, { service, node, overNodeLimit }: ReconcileInput): boolean {
-  const { lastGood, spec, specVersion } = service;
-  if (lastGood === undefined || task.specVersion === specVersion) {
+function isDisplaced(task: Task, { service, node, overNodeLimit }: SlotInput): boolean {
+  const { spec, specVersion, lastGood = service } = service;
+  if (task.specVersion === specVersion || !isRolloutOpen(service)) {
     return false;
   }
   const host = node(task.nodeId ?? '');
@@ -106,11 +104,5 @@ function isDisplaced(task: Task, { service, node, overNodeLimit }: ReconcileInpu
 }
 
 /** Whether the rollout has nothing to change about a task. */
-export const isUpToDate = (task: Task, input: ReconcileInput): boolean =>
+export const isUpToDate = (task: Task, input: SlotInput): boolean =>
   isTaskCurrent(input.service, task) && !isDisplaced(task, input);
-
-/** Whether a task is of the last good revision, while another one is being rolled out. */
-export function isLastGoodTask(service: Service, task: Task): boolean {
-  const fallback = fallbackOf(service);
-  return fallback !== undefined && task.specVersion <= fallback.specVersion && isTaskCurrent(fallback, task);
-}

@@ -1,27 +1,30 @@
-import type { CrashLoop, GoodRevision, Node, Service, Task, TaskReason, UpdateStatus } from '@skep/model';
+import {
+  type GoodRevision,
+  type Node,
+  type Service,
+  type Task,
+  type TaskReason,
+  type UpdateStatus,
+} from '@skep/model';
 
 import type { UnfitCause } from '../nodes/node-fitness.ts';
+import type { RevisionFields } from '../tasks/revisions.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
 
-export interface NewTask {
-  /** 1-based; 0 for global services. */
-  readonly slot: number;
+/** What a task inherits from the one that it follows. */
+export interface Inheritance extends Pick<Task, 'restarts' | 'loop' | 'startAfterMs'> {
+  /** Why the task does not start immediately. */
+  readonly reason?: TaskReason | undefined;
+}
+
+export interface NewTask
+  extends Inheritance, Pick<Task, 'slot' | 'cause' | 'isChallenger' | 'targetTaskId' | 'jobIteration'> {
   /** Set for global services and for moves. The scheduler validates this node and never chooses another. */
-  readonly nodeId?: string;
+  readonly nodeId?: string | undefined;
   /** A `ready` task is prepared, and starts once {@link TaskPlan.start} lists it. */
   readonly desiredState: 'running' | 'ready';
-  /** The task gets the last good revision instead of the current one. */
-  readonly isLastGood?: boolean;
-  readonly startAfterMs?: number;
-  readonly restarts?: NonNullable<Task['restarts']>;
-  readonly loop?: CrashLoop;
-  readonly generation?: number;
-  readonly replaces?: string;
-  readonly targetTaskId?: string;
-  /** The run of a scheduled job, which can have several at a time. */
-  readonly jobIteration?: number;
-  /** Why the task does not start immediately. */
-  readonly reason?: TaskReason;
+  /** That of the last good revision, or by default of the current one. */
+  readonly specVersion?: number;
 }
 
 export interface StopTask {
@@ -30,12 +33,13 @@ export interface StopTask {
   readonly desiredState: 'shutdown' | 'remove';
   /** See `Task.isInterrupted`. */
   readonly isInterrupted?: boolean;
-  /** The task stops because its replacement is ready. It stays if the update fails in the same pass. */
-  readonly isReplaced?: boolean;
-  /** The stop is provisional; see `Task.lostAtMs`. A later stop without this flag makes it final. */
-  readonly isLost?: boolean;
   /** Added to the status that the agent last reported. */
-  readonly reason?: TaskReason;
+  readonly reason?: TaskReason | undefined;
+}
+
+interface TaskNote {
+  readonly taskId: string;
+  readonly reason: TaskReason;
 }
 
 /** The remainder of a scale-up: `count` slots after `afterSlot`. */
@@ -52,25 +56,33 @@ export interface PlannedEvent {
   readonly attributes?: Readonly<Record<string, string>>;
 }
 
-/** The changes that bring a service's tasks to the desired state. {@link applyTaskPlan} writes them. */
+/** A decision about the service itself. A plan that has one changes no task, and the next pass follows at once. */
+export interface Ruling {
+  readonly updateStatus?: UpdateStatus;
+  readonly fields?: RevisionFields;
+  /** The revision that an automatic rollback restores. */
+  readonly rollbackTo?: GoodRevision | undefined;
+  readonly event?: PlannedEvent;
+}
+
+/** The changes that bring a service's tasks to the desired state. A pass only adds to it, and `applyTaskPlan` writes it. */
 export interface TaskPlan {
+  ruling?: Ruling;
   readonly create: NewTask[];
   readonly stop: StopTask[];
   /** Tasks whose desired state changes from `ready` to `running`. */
   readonly start: string[];
+  /** Challengers that become the incumbents of their slots. */
+  readonly promote: string[];
+  /** Tasks whose nodes are asked for a proof. */
+  readonly prove: string[];
+  /** Tasks that leave their slots without a stop, and those that return; see `Task.lostAtMs`. */
+  readonly lose: TaskNote[];
+  readonly adopt: string[];
   /** Why prepared tasks do not start. Added to the status that the agent last reported. */
-  readonly explain: { readonly taskId: string; readonly reason: TaskReason }[];
-  /** Lost tasks that become active again. */
-  adopt?: { readonly taskId: string; readonly desiredState: NewTask['desiredState'] }[];
-  updateStatus?: UpdateStatus;
-  /** The revision that an automatic rollback restores. */
-  rollbackTo?: GoodRevision | undefined;
-  /** The current revision has proved itself. */
-  isProven?: boolean;
-  /** When the next pass is due, even if nothing changes. */
-  wakeAtMs?: number | undefined;
-  /** When the rollout's next step is due. That step needs only {@link progress}, not a full pass. */
-  rolloutWakeAtMs?: number | undefined;
+  readonly explain: TaskNote[];
+  /** When the next pass is due, even if nothing changes: by slot key, and for {@link ROLLOUT} and {@link SERVICE}. */
+  readonly wakes: Map<string, number>;
   /** The progress of each slot, while a rollout is in progress. */
   progress?: RolloutProgress;
   /** A batch limit was reached, so another pass must follow immediately. */
@@ -87,18 +99,19 @@ export interface TaskPlan {
 /** Maximum number of tasks stopped in one pass, so that removing a huge service does not starve others. */
 export const STOP_MAX = 1_000;
 
+/** The key of the rollout's next step, which needs only {@link TaskPlan.progress}. */
+export const ROLLOUT = '(rollout)';
+/** The key of a full pass. */
+export const SERVICE = '(service)';
+
 export function emptyPlan(): TaskPlan {
-  return { create: [], stop: [], start: [], explain: [], events: [] };
+  const tasks = { create: [], stop: [], start: [], promote: [], prove: [], lose: [], adopt: [], explain: [] };
+  return { ...tasks, wakes: new Map(), events: [] };
 }
 
 /** Requests another pass no later than `atMs`. */
-export function wakeAt(plan: TaskPlan, atMs: number): void {
-  plan.wakeAtMs = Math.min(plan.wakeAtMs ?? Number.POSITIVE_INFINITY, atMs);
-}
-
-/** Requests the rollout's next step no later than `atMs`. */
-export function wakeRollout(plan: TaskPlan, atMs: number): void {
-  plan.rolloutWakeAtMs = Math.min(plan.rolloutWakeAtMs ?? Number.POSITIVE_INFINITY, atMs);
+export function wakeAt(plan: TaskPlan, key: string, atMs: number): void {
+  plan.wakes.set(key, Math.min(plan.wakes.get(key) ?? Infinity, atMs));
 }
 
 /** What the current revision waits for. Until then, none of its tasks starts, and no old task is replaced. */
@@ -129,9 +142,13 @@ export interface ReconcileInput {
   /** Cache of each node's fitness, valid for one pass. */
   readonly fitnessCache?: Map<string, UnfitCause | 'fit'>;
   readonly nowMs: number;
+  /** For how long this leader has seen a task run, on a clock that cannot jump. By default, the stored time counts. */
+  readonly watchedMs?: (task: Task) => number;
   readonly hold?: Hold | undefined;
   /** Whether an IP address that is released now would go to a replacement of this service. */
   readonly isOnlyAddressWaiter?: () => boolean;
+  /** Whether a rebalance may take a slot of this service out of service now. */
+  readonly canMove?: () => boolean;
   /** Whether another service waits for the completion of this one. */
   readonly isAwaited?: () => boolean;
   /** For a stopped service: whether it must keep its tasks, because services that depend on it still run. */
@@ -142,8 +159,20 @@ export interface ReconcileInput {
   readonly createMax: number;
 }
 
+/** What the decisions about single slots need. */
+export interface SlotInput extends Omit<ReconcileInput, 'tasks'> {
+  /** Claims one of the `parallelism` places for a slot that is out of service. Returns false if none is free. */
+  readonly takeTurn?: () => boolean;
+}
+
 /** Like {@link ReconcileInput}, for a pass over selected slots. */
-export type IncrementalInput = Omit<ReconcileInput, 'tasks'> & {
+export interface IncrementalInput extends SlotInput {
   /** Takes the key of a slot: its number, or a node ID for a global service. */
   readonly tasksOf: (slot: string) => readonly Task[];
-};
+}
+
+/** Tasks that are reconciled as if they were all the tasks of this service. */
+export interface TaskSet {
+  readonly service: Service;
+  readonly tasks: readonly Task[];
+}

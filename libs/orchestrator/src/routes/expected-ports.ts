@@ -9,7 +9,7 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
-import type { ReadTx } from '@skep/store';
+import { type ReadTx, type WriteTx } from '@skep/store';
 
 import { portTargetOf, trafficSpecOf, type TrafficSpec } from './task-targets.ts';
 
@@ -29,7 +29,7 @@ function predecessorIn(tasks: readonly Task[]): Task | undefined {
  * Returns `Task.expectedPorts` for a new task. Many services publish ports on which nothing ever listens, so only those count
  * that worked before in the task's slot, or else in the first slot or on any node of a global service.
  */
-export function expectedPortsOf(tx: ReadTx, service: Service, task: Task): number[] | undefined {
+function expectedPortsOf(tx: ReadTx, service: Service, task: Task): number[] | undefined {
   const { spec } = serviceOfTask(service, task);
   const published = tcpPortsOf(spec);
   const standard = routesOf(spec).filter((route) => hasImplicitPort(spec, route));
@@ -51,4 +51,12 @@ export function expectedPortsOf(tx: ReadTx, service: Service, task: Task): numbe
       ...standard.map(({ protocol }) => standardPortOf(protocol)).filter((port) => known.has(port)),
     ]),
   ];
+}
+
+/** Stores the ports on which a new task should listen. */
+export function recordExpectedPorts(tx: WriteTx, service: Service, task: Task): void {
+  const expectedPorts = expectedPortsOf(tx, service, task);
+  if (expectedPorts !== undefined) {
+    tx.patch('task', task.id, { expectedPorts });
+  }
 }

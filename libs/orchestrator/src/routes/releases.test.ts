@@ -1,11 +1,11 @@
-import { describe, expect, test } from 'vitest';
-
 import { STACK_LABEL, domainClaimsOf, type PortConfig, type ServiceSpec } from '@skep/model';
 import { onlyTcpPort } from '@skep/model/port-readiness';
 import { updateOrderOf } from '@skep/model/update-order';
+import { describe, expect, test } from 'vitest';
 
 import { allocateNetwork, allocateService, allocateTask } from '../allocator/allocate.ts';
 import { AddressAllocator } from '../allocator/ipam.ts';
+import { applyRuling } from '../control/apply-ruling.ts';
 import { createNetwork } from '../control/network.ts';
 import { updateProxy } from '../control/proxy.ts';
 import { portSettings } from '../control/reserved-ports.ts';
@@ -18,9 +18,12 @@ import {
 } from '../control/service.ts';
 import { deployStack } from '../control/stacks/stack.ts';
 import { newTask } from '../reconciler/apply-task-plan.ts';
+import { failRollout } from '../reconciler/rollout-status.ts';
+import { afterVerdict } from '../tasks/revisions.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { syncDefaultOrder } from './default-order.ts';
 import { settleHandover } from './domain-handover.ts';
+import { recordExpectedPorts } from './expected-ports.ts';
 import { routeOwnersOf } from './route-owners.ts';
 import { servedRoutesOf } from './served-routes.ts';
 import { routeTargetOf, trafficSpecOf } from './task-targets.ts';
@@ -37,7 +40,7 @@ const image = (name: string, rest = {}) => ({ task: { container: { image: name, 
 
 class Cluster extends TestStore {
   readonly #allocator = new AddressAllocator();
-  #generation = 0;
+  #attempt = 0;
 
   constructor(...specs: ServiceSpec[]) {
     super();
@@ -73,12 +76,14 @@ class Cluster extends TestStore {
   }
 
   fail() {
-    const updateStatus = { ...this.get().updateStatus!, state: 'paused' as const };
-    this.run((tx) => tx.patch('service', this.get().id, { updateStatus }));
+    const failure = { cause: 'task', message: '' } as const;
+    this.run((tx) =>
+      applyRuling(tx, this.get(), failRollout({ service: this.get(), nowMs: 0 }, { failure })),
+    );
   }
 
   prove(name = 'web') {
-    this.run((tx) => tx.patch('service', this.get(name).id, { lastGood: undefined }));
+    this.run((tx) => tx.patch('service', this.get(name).id, afterVerdict(this.get(name), { state: 'good' })));
     this.pass();
   }
 
@@ -96,14 +101,11 @@ class Cluster extends TestStore {
 
   start(name: string, listening: number[], exposed?: number) {
     const [id, service] = [this.newId(), this.get(name)];
-    const planned = { slot: 1, desiredState: 'running', generation: ++this.#generation } as const;
+    const planned = { slot: 1, desiredState: 'running', attempt: ++this.#attempt } as const;
     this.run((tx) => {
-      allocateTask(
-        tx,
-        service,
-        tx.create('task', newTask(service, planned, { id, nowMs: 0 })),
-        this.#allocator,
-      );
+      const task = tx.create('task', newTask(service, planned, { id, nowMs: 0 }));
+      allocateTask(tx, service, task, this.#allocator);
+      recordExpectedPorts(tx, service, task);
       tx.setTaskStatus(id, {
         state: 'running',
         atMs: 0,

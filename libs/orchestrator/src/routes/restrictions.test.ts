@@ -1,13 +1,11 @@
-import { describe, expect, test } from 'vitest';
-
 import { STACK_LABEL, type Labels, type ServiceSpec } from '@skep/model';
 import { removedRestrictions } from '@skep/model/restrictions';
+import { describe, expect, test } from 'vitest';
 
+import { applyRuling } from '../control/apply-ruling.ts';
 import { createPayload } from '../control/payload.ts';
 import { createService, rollbackService, updateService } from '../control/service.ts';
 import { deployStack, type DeployStackInput } from '../control/stacks/stack.ts';
-import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
-import { emptyPlan } from '../reconciler/task-plan.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 
 const FROM = 'skep.network.allow-from';
@@ -103,8 +101,8 @@ describe.each<Labels>([
     const { spec, specVersion } = stack.service();
     stack.deploy(restricted);
     const updateStatus = { state: 'rollback_started', startedAtMs: 1, message: '' } as const;
-    const plan = { ...emptyPlan(), updateStatus, rollbackTo: { spec, specVersion } };
-    stack.run((tx) => applyTaskPlan(tx, stack.service(), plan, stack.newId));
+    const ruling = { updateStatus, rollbackTo: { spec, specVersion } };
+    stack.run((tx) => applyRuling(tx, stack.service(), ruling));
     expect(stack.service().spec.task.container.env).toEqual(['RELEASE=1']);
     expect(stack.labels()).toEqual(restricted);
   });

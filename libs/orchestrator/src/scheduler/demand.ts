@@ -12,15 +12,10 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import {
-  hasIpv6HostAddress,
-  hasStaticPort,
-  hostAddressesOf,
-  hostModePorts,
-  needsIngress,
-} from '../allocator/ports.ts';
+import { hasIpv6HostAddress, hasStaticPort, hostAddressesOf } from '../allocator/ports.ts';
 import { compileConstraint } from '../nodes/node-fitness.ts';
 import { projectNodesOf, type ProjectNodes } from '../quota/project-nodes.ts';
+import { hostModePorts, needsIngress } from '../tasks/task-ports.ts';
 import { hostPortText } from './host-ports.ts';
 import type { NodeInfo, Usage } from './node-info.ts';
 

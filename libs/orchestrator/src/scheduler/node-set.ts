@@ -152,7 +152,7 @@ export class NodeSet {
     if (isReleased && (task?.status.state === 'failed' || task?.status.state === 'rejected')) {
       const atMs = task.endedAtMs ?? task.status.atMs;
       // The service ran well elsewhere until a rebalance moved it, so one failure is enough to avoid the node.
-      const isFailedMove = task.replaces !== undefined && atMs - task.createdAtMs < FAILURE_WINDOW_MS;
+      const isFailedMove = task.cause === 'move' && atMs - task.createdAtMs < FAILURE_WINDOW_MS;
       this.#nodes.get(before.nodeId)?.recordFailures(before.serviceId, atMs, isFailedMove ? FAILURES_MAX : 1);
     }
     return isReleased;

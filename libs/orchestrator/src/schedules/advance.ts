@@ -3,9 +3,8 @@ import { runsInProgress, type JobRun, type ScheduleSettings, type ScheduleState 
 
 import { lastTick, nextTick } from './cron.ts';
 import { outcomeOf, withTasks, type RunFacts } from './run-outcome.ts';
+import { CONCURRENT_RUNS_MAX } from './settings.ts';
 
-/** The limit of concurrent runs under the policy `allow`. */
-export const CONCURRENT_RUNS_MAX = 10;
 /** The longest time that a schedule waits for a clock that was set back. */
 const CLOCK_WAIT_MAX_MS = 86_400_000;
 

@@ -10,7 +10,8 @@ import {
 } from '@skep/model';
 import { completionsOf } from '@skep/model/job-completions';
 
-import { reconcileRun } from '../reconciler/reconcile-job.ts';
+import { planRun } from '../reconciler/reconcile-job.ts';
+import { emptyPlan } from '../reconciler/task-plan.ts';
 import { byNewest, isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
 
 /** Limits the size of a run, which is stored in the service. */
@@ -55,10 +56,9 @@ export function outcomeOf(run: JobRun, facts: RunFacts): Pick<JobRun, 'state' | 
   const tasks = tasksOfRun(facts.tasks, run);
   const isPending = (task: Task): boolean =>
     isActive(task) || isLostTask(task) || (isAlive(task) && isNodeReachable(facts.node(task.nodeId ?? '')));
-  if (
-    tasks.some(isPending) ||
-    reconcileRun({ ...facts, tasks, createMax: 1 }, run.number).create.length > 0
-  ) {
+  const plan = emptyPlan();
+  planRun({ ...facts, tasks, createMax: 1 }, { number: run.number, stopping: [] }, plan);
+  if (tasks.some(isPending) || plan.create.length > 0) {
     return undefined;
   }
   const { spec } = facts.service;

@@ -3,7 +3,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { changedFromOf } from '../control/env.ts';
 import { releaseObstacleOf } from '../control/stacks/released-revision.ts';
-import { withRunRevision } from '../tasks/good-revision.ts';
+import { withRunRevision } from '../tasks/revisions.ts';
 import { advanceSchedule, nextScheduleTime, type ScheduleFacts } from './advance.ts';
 import { recordRuns, removeRecords, withoutRecordedRuns } from './run-history.ts';
 import { scheduleSettingsOf } from './settings.ts';

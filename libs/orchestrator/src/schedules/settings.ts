@@ -87,3 +87,6 @@ export function scheduleLabelProblem(
     ? undefined
     : { label, message: `label ${label}: "${cron.slice(0, 64)}" ${problem}` };
 }
+
+/** The limit of concurrent runs under the policy `allow`. */
+export const CONCURRENT_RUNS_MAX = 10;

@@ -13,7 +13,7 @@ import type { ReadTx } from '@skep/store';
 
 import { mayServeRequests } from '../autoscale/observe.ts';
 import { isRunningOneOff } from '../quota/usage.ts';
-import { replicasIn } from '../tasks/autoscale-policy.ts';
+import { replicasIn } from '../tasks/replicas.ts';
 import { hasSucceeded } from '../tasks/restart-policy.ts';
 import { isActive, isAlive, isRunningFor } from '../tasks/slot.ts';
 import { hasSleepLabel, routeIdsOf, type SleepGroup } from './sleep-groups.ts';

@@ -1,6 +1,5 @@
-import { expect, test } from 'vitest';
-
 import type { Service, StagedUpdate, Task } from '@skep/model';
+import { expect, test } from 'vitest';
 
 import { createService } from '../control/service.ts';
 import { addRunningTasks } from '../testing/running-tasks.ts';
@@ -35,7 +34,7 @@ function decide({ labels = CANARY, tasks = 4, step = { requests: 100 }, ...rest 
   store.addNode('n1');
   const spec = aSpec('web', { mode: { type: 'replicated', replicas: 4 } });
   const created = store.run((tx) => createService(tx, spec, store));
-  addRunningTasks(store, created, tasks, rest.task);
+  addRunningTasks(store, created, tasks, { proof: 'confirmed', ...rest.task });
   const { specVersion } = created;
   const versions = { specVersion, firstVersion: specVersion, liveVersion: 0 };
   const service: Service = {
@@ -68,7 +67,7 @@ function decide({ labels = CANARY, tasks = 4, step = { requests: 100 }, ...rest 
 test.each<[string, Case, string | undefined]>([
   ['the first step begins with one task', { tasks: 1 }, '10/10 duration'],
   ['a step waits for its tasks', { stage: { target: 50 }, tasks: 1 }, undefined],
-  ['a step waits for the monitor period', { task: { startedAtMs: NOW_MS - 1000 } }, undefined],
+  ['a step waits for the proof of its tasks', { task: { proof: 'requested' } }, undefined],
   ['a task on an unreachable node does not count', { task: { nodeId: 'gone' } }, undefined],
   ['a step waits for its duration', { stage: AT_10, observedMs: 299_000 }, undefined],
   ['a step waits for traffic', { stage: AT_10, step: { requests: 99 } }, '10/10 traffic'],

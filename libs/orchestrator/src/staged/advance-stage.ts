@@ -1,17 +1,11 @@
 import { defined } from '@skep/kernel';
-import {
-  effectiveUpdateConfig,
-  isSuspended,
-  isUpdating,
-  type Service,
-  type StagedUpdate,
-  type Task,
-} from '@skep/model';
+import { isSuspended, isUpdating, type Service, type StagedUpdate, type Task } from '@skep/model';
 import { FULL_WEIGHT, activeStageOf, taskRoleOf, trialReplicasOf } from '@skep/model/staged-update';
 import { updateStrategyOf, type UpdateStrategy } from '@skep/model/update-strategy';
 import type { ReadTx } from '@skep/store';
 
-import { isNodeReachable, isRetired, isRunningFor } from '../tasks/slot.ts';
+import { hasPassed as hasTaskPassed } from '../tasks/proof.ts';
+import { isActive, isNodeReachable, isRetired } from '../tasks/slot.ts';
 import { abortReasonOf, hasPassed, type Comparison } from './canary-analysis.ts';
 
 export type StageDecision =
@@ -111,14 +105,11 @@ function afterAnalysis(
 }
 
 /** Whether each task of the step has passed its monitor period, on a node that is still connected. */
-function hasReadyTasks(stage: StagedUpdate, { tx, service, nowMs }: StageInput): boolean {
-  const monitorMs = effectiveUpdateConfig(service.spec.update).monitorNs / 1e6;
+function hasReadyTasks(stage: StagedUpdate, { tx, service }: StageInput): boolean {
   const slots = tx
     .tasksByService(service.id)
-    .filter((task) => task.specVersion === stage.specVersion && task.desiredState === 'running')
-    .filter(
-      (task) => isRunningFor(task, monitorMs, nowMs) && isNodeReachable(tx.get('node', task.nodeId ?? '')),
-    )
+    .filter((task) => task.specVersion === stage.specVersion && isActive(task))
+    .filter((task) => hasTaskPassed(service, task) && isNodeReachable(tx.get('node', task.nodeId ?? '')))
     .map(({ slot }) => slot);
   return new Set(slots).size >= Math.max(1, trialReplicasOf(service.spec, stage));
 }

@@ -12,9 +12,9 @@ import { exclusiveFoundMounts } from '@skep/model/update-order';
 import { STRATEGY_LABEL, updateStrategyOf } from '@skep/model/update-strategy';
 import type { WriteTx } from '@skep/store';
 
-import { replicasIn } from '../tasks/autoscale-policy.ts';
-import { fallbackOf } from '../tasks/good-revision.ts';
-import { isAvailable, isNodeReachable } from '../tasks/slot.ts';
+import { replicasIn } from '../tasks/replicas.ts';
+import { afterRelease, fallbackOf } from '../tasks/revisions.ts';
+import { isActive, isAvailable, isNodeReachable } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 
 /**
@@ -75,7 +75,7 @@ export function withSwitchBack(tx: WriteTx, before: Service, after: Service): Se
   }
   const kept = tx
     .tasksByService(before.id)
-    .filter((task) => taskRoleOf(before, task) === 'spare' && task.desiredState === 'running')
+    .filter((task) => taskRoleOf(before, task) === 'spare' && isActive(task))
     .filter((task) => isAvailable(task) && isTaskCurrent(after, task));
   if (kept.length === 0) {
     return after;
@@ -84,8 +84,13 @@ export function withSwitchBack(tx: WriteTx, before: Service, after: Service): Se
     .filter(({ nodeId = '' }) => isNodeReachable(tx.get('node', nodeId)))
     .map(({ slot }) => slot);
   const { spec, specVersion } = after;
+  // The old tasks are those of a revision that has served, so the rollback is no candidate.
+  const returned = afterRelease(
+    { ...after, lastGood: { spec, specVersion: before.priorGood?.specVersion ?? specVersion } },
+    after,
+  );
   const { keepUntilMs: _ended, ...rest } = stage;
   return new Set(slots).size < replicasIn(spec)
     ? { ...after, stagedUpdate: { ...rest, liveVersion: 0 } }
-    : { ...after, lastGood: { spec, specVersion }, stagedUpdate: { ...rest, liveVersion: 0, weight: 0 } };
+    : { ...after, ...returned, stagedUpdate: { ...rest, liveVersion: 0, weight: 0 } };
 }

@@ -1,13 +1,8 @@
 import type { Service, ServiceSpec, Task } from '@skep/model';
 import { activeStageOf, liveReplicasOf, taskRoleOf, trialReplicasOf } from '@skep/model/staged-update';
 
-import { fallbackOf } from '../tasks/good-revision.ts';
-
-/** Tasks that are reconciled as if they were all the tasks of this service. */
-export interface TaskSet {
-  readonly service: Service;
-  readonly tasks: readonly Task[];
-}
+import { type TaskSet } from '../reconciler/task-plan.ts';
+import { fallbackOf } from '../tasks/revisions.ts';
 
 /** The tasks of a service with a staged update. Each set has its own slots, so a slot number can occur in all three. */
 export interface TaskSets {
@@ -44,4 +39,10 @@ export function taskSetsOf(service: Service, tasks: readonly Task[]): TaskSets {
     },
     spare,
   };
+}
+
+/** Returns the sets that have slots. A spare task is never replaced or adopted. */
+export function seatedSetsOf(service: Service, tasks: readonly Task[]): TaskSet[] {
+  const { live, trial } = taskSetsOf(service, tasks);
+  return trial === undefined ? [live] : [live, trial];
 }

@@ -12,6 +12,8 @@ import {
   type ParsedAutoscale,
 } from '@skep/model/autoscale-labels';
 
+import { replicasIn, withReplicas } from './replicas.ts';
+
 const settings = new WeakMap<ServiceSpec, ParsedAutoscale>();
 
 /** Returns the autoscaling setting of a spec. It is invalid for a service whose replicas are bound to data. */
@@ -42,14 +44,8 @@ export function autoscalePolicyOf(spec: ServiceSpec): AutoscalePolicy | undefine
   return setting.type === 'on' ? setting.policy : undefined;
 }
 
-export const replicasIn = ({ mode }: ServiceSpec): number => (mode.type === 'replicated' ? mode.replicas : 0);
-
 export const clampReplicas = (replicas: number, { min, max }: AutoscalePolicy): number =>
   Math.min(max, Math.max(min, replicas));
-
-export function withReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {
-  return replicas === replicasIn(spec) ? spec : { ...spec, mode: { type: 'replicated', replicas } };
-}
 
 /**
  * Returns `spec` with the replica count that applies when it replaces `current`. An autoscaled service keeps its count,

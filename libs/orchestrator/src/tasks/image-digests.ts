@@ -1,6 +1,7 @@
 import { defined, encodeCbor, isDeepEqual, sha256Hex, memoizeByObject } from '@skep/kernel';
 import {
   compareTaskStates,
+  isActiveTask,
   imagesOf,
   isTerminalState,
   isUpdatePaused,
@@ -168,7 +169,7 @@ export function recordImageDigest(
 ): void {
   const service = tx.get('service', originServiceIdOf(task));
   const spec = service && revisionSpecOf(service, task);
-  if (service === undefined || spec === undefined || compareTaskStates(task.desiredState, 'running') > 0) {
+  if (service === undefined || spec === undefined || !isActiveTask(task)) {
     return;
   }
   const entry = entryOf(service, spec);
@@ -234,10 +235,7 @@ export function digestsForRelease(
   return isInUse ? {} : { imageDigests: (service.imageDigests ?? []).filter((each) => each !== entry) };
 }
 
-function hasContainer({ desiredState, status: { state } }: Task): boolean {
-  return (
-    compareTaskStates(desiredState, 'running') <= 0 &&
-    compareTaskStates(state, 'ready') >= 0 &&
-    !isTerminalState(state)
-  );
+function hasContainer(task: Task): boolean {
+  const { state } = task.status;
+  return isActiveTask(task) && compareTaskStates(state, 'ready') >= 0 && !isTerminalState(state);
 }

@@ -1,4 +1,11 @@
-import { compareTaskStates, isTerminalState, type Node, type Service, type Task } from '@skep/model';
+import {
+  compareTaskStates,
+  isActiveTask,
+  isTerminalState,
+  type Node,
+  type Service,
+  type Task,
+} from '@skep/model';
 import { isFailingReadiness } from '@skep/model/readiness-check';
 
 /** The tasks of one replica: a numbered slot of a replicated service, or one node of a global service. */
@@ -8,14 +15,17 @@ export interface Slot {
   readonly nodeId?: string;
   /** Set for a sidecar, whose slots are the tasks of its target. */
   readonly targetTaskId?: string;
+  /** Set for a job, whose runs each have their own slots. */
+  readonly jobIteration?: number;
   /** Newest first. */
   readonly tasks: readonly Task[];
+  /** Tasks outside the slot that are stopping, and that its tasks must not overlap with. */
+  readonly predecessors?: readonly Task[];
+  /** Its tasks are prepared, but must not start yet. */
+  readonly isWaiting?: boolean;
 }
 
-/** Whether the task's desired state is `running` or earlier. */
-export function isActive(task: Task): boolean {
-  return compareTaskStates(task.desiredState, 'running') <= 0;
-}
+export const isActive: (task: Task) => boolean = isActiveTask;
 
 /** Whether the task's container may still exist. */
 export function isAlive(task: Pick<Task, 'status'>): boolean {
@@ -40,14 +50,24 @@ export const isAvailable = (task: Task): boolean => isRunning(task) && !isFailin
 export const isRunningFor = (task: Task, durationMs: number, nowMs: number): boolean =>
   isAvailable(task) && (task.startedAtMs ?? 0) + durationMs <= nowMs;
 
+/** Whether a task's node has accepted it, and it has not terminated. */
+export const isPrepared = (task: Task): boolean =>
+  isAlive(task) && compareTaskStates(task.status.state, 'ready') >= 0;
+
+export const isAssigned = (task: Task): boolean => compareTaskStates(task.status.state, 'assigned') >= 0;
+
+/** Reports arrive late, so a task may be healthy as soon as its node is allowed to start it. */
+export const mayBeRunning = (task: Task): boolean =>
+  task.desiredState === 'running' && isAssigned(task) && isAlive(task);
+
 /** Returns the display name of a task's slot, such as `web.2`. Global services have no slot number. */
 export function slotName({ serviceName, slot }: Task): string {
   return slot === 0 ? serviceName : `${serviceName}.${String(slot)}`;
 }
 
-/** Total order, newest first. */
+/** Orders the tasks of a slot, newest first. */
 export function byNewest(a: Task, b: Task): number {
-  return b.createdAtMs - a.createdAtMs || b.version - a.version || (a.id < b.id ? -1 : 1);
+  return (b.attempt ?? 0) - (a.attempt ?? 0) || (a.id < b.id ? -1 : 1);
 }
 
 /** Groups tasks by slot number, in ascending order. The input is nearly sorted, so sorting is cheaper than a map. */
@@ -81,38 +101,14 @@ export function slotsByNode(tasks: readonly Task[]): Slot[] {
     .sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-/** The state of a slot, as input for update and start decisions. */
-export interface SlotFacts {
-  readonly slot: Slot;
-  /** Active tasks with the current spec. */
-  readonly current: readonly Task[];
-  /** Active tasks with another spec: an older one, or a newer one during a rollback. */
-  readonly outdated: readonly Task[];
-  /** Live tasks on reachable nodes that this plan or an earlier one has stopped. */
-  readonly stopping: readonly Task[];
-  /** The plan creates a task of the current revision in this slot. */
-  readonly hasSuccessor: boolean;
-  /** The plan creates a task of the last good revision in this slot. */
-  readonly isFallingBack?: boolean;
-  /** The node of the current task cannot be reached, so that task cannot take over. */
-  readonly isUnconfirmed?: boolean;
-  /** The last task has terminated and the restart policy does not replace it. */
-  readonly isFinished: boolean;
-  /** The outdated task runs on a node under disk pressure, where its replacement cannot go. */
-  readonly isOnFullDisk?: boolean;
-  /** All tasks of a sidecar's replica, including those that joined other tasks of the target. */
-  readonly replicaTasks?: readonly Task[];
-}
-
 /** Whether a node can report that its tasks have stopped. */
 export function isNodeReachable(node: Node | undefined): boolean {
   return node !== undefined && node.status.state !== 'down' && node.status.state !== 'disconnected';
 }
 
-/** Returns the tasks of a slot that are shutting down on reachable nodes. */
+/** Returns the tasks on reachable nodes that a task of the slot has to wait for. */
 export function stoppingTasks(slot: Slot, node: (id: string) => Node | undefined): Task[] {
-  return slot.tasks.filter(
-    (task) =>
-      !isActive(task) && isAlive(task) && task.nodeId !== undefined && isNodeReachable(node(task.nodeId)),
-  );
+  const isStopping = (task: Task): boolean =>
+    !isActive(task) && isAlive(task) && isNodeReachable(node(task.nodeId ?? ''));
+  return [...slot.tasks.filter(isStopping), ...(slot.predecessors ?? [])];
 }

@@ -13,7 +13,7 @@ import {
 } from '@skep/model';
 import { haveSameReadinessCheck } from '@skep/model/readiness-check';
 
-import { hostModePorts, needsIngress } from '../allocator/ports.ts';
+import { hostModePorts, needsIngress } from './task-ports.ts';
 
 export type SpecChange =
   /** The specs are equal. */

@@ -1,14 +1,18 @@
-import { isTerminalState, type Task, type TaskState } from '@skep/model';
+import { isTerminalState, type Service, type Task, type TaskState } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { applyRuling } from '../control/apply-ruling.ts';
 import { planLostTasks } from '../failover/lost-tasks.ts';
 import { groupTasks, scheduleTasks } from '../placement/schedule-tasks.ts';
 import { reapService } from '../reaper/reap-service.ts';
+import { serviceStayReason } from '../rebalance/movable.ts';
 import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
 import { reconcileService } from '../reconciler/reconcile-service.ts';
 import { blockingDependency, dependencyHold } from '../reconciler/start-order.ts';
 import type { ReconcileInput } from '../reconciler/task-plan.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
+import { seatedSetsOf } from '../staged/task-sets.ts';
+import { recordReport } from '../tasks/proof.ts';
 import { isAlive, isActive } from '../tasks/slot.ts';
 import { syncFoundData } from '../volumes/found-data.ts';
 import { evictionOf } from '../volumes/holds.ts';
@@ -64,28 +68,10 @@ export class FakeCluster extends TestStore {
     for (const stored of tx.list('service')) {
       const service = syncFoundData(tx, stored);
       const eviction: ReconcileInput['eviction'] = (task) => evictionOf(new VolumeIndex(tx), service, task);
-      const lost = planLostTasks(tx, {
-        service,
-        tasks: tx.tasksByService(service.id),
-        nowMs: tx.nowMs,
-        eviction,
-      });
+      const sets = seatedSetsOf(service, tx.tasksByService(service.id));
+      const lost = planLostTasks(tx, { nowMs: tx.nowMs, eviction }, sets);
       applyTaskPlan(tx, service, lost, this.newId);
-      const tasks = tx.tasksByService(service.id);
-      const wait = blockingDependency(tx, service, tx.nowMs);
-      const plan = reconcileService({
-        service,
-        tasks,
-        hold: wait && dependencyHold(tx, wait),
-        eviction,
-        node: (id) => tx.get('node', id),
-        nodes: () => tx.list('node'),
-        nowMs: tx.nowMs,
-        createMax: 1000,
-      });
-      for (const { id, status } of applyTaskPlan(tx, service, plan, this.newId)) {
-        tx.setTaskStatus(id, { ...status, state: 'pending' });
-      }
+      this.#reconcile(tx, service, eviction);
       reapService(tx, service.id, tx.get('service', service.id));
     }
     const nodes = NodeSet.fromStore(tx);
@@ -95,11 +81,33 @@ export class FakeCluster extends TestStore {
     }
   }
 
+  #reconcile(tx: WriteTx, service: Service, eviction: NonNullable<ReconcileInput['eviction']>): void {
+    const wait = blockingDependency(tx, service, tx.nowMs);
+    const plan = reconcileService({
+      service,
+      tasks: tx.tasksByService(service.id),
+      hold: wait && dependencyHold(tx, wait),
+      eviction,
+      canMove: () => serviceStayReason(tx, service) === undefined,
+      node: (id) => tx.get('node', id),
+      nodes: () => tx.list('node'),
+      nowMs: tx.nowMs,
+      createMax: 1000,
+    });
+    if (plan.ruling !== undefined) {
+      applyRuling(tx, service, plan.ruling);
+      this.#reconcile(tx, tx.get('service', service.id) ?? service, eviction);
+    }
+    for (const { id, status } of applyTaskPlan(tx, service, plan, this.newId)) {
+      tx.setTaskStatus(id, { ...status, state: 'pending' });
+    }
+  }
+
   #runAgents(tx: WriteTx): void {
     for (const task of tx.list('task')) {
       const state = this.#nextState(tx, task);
-      if (state !== undefined && state !== task.status.state) {
-        tx.setTaskStatus(task.id, { state, atMs: tx.nowMs, message: '' });
+      if (state !== undefined && (state !== task.status.state || task.proof === 'requested')) {
+        recordReport(tx, task.id, { state, atMs: tx.nowMs, message: '' });
       }
     }
   }
@@ -108,10 +116,13 @@ export class FakeCluster extends TestStore {
     if (isTerminalState(task.status.state) || task.status.state === 'pending') {
       return undefined;
     }
+    if (!isActive(task)) {
+      return 'shutdown';
+    }
     if (task.desiredState === 'running') {
       const isJob = tx.get('service', task.serviceId)?.jobIteration !== undefined;
       return isJob ? 'complete' : 'running';
     }
-    return task.desiredState === 'ready' ? 'ready' : 'shutdown';
+    return 'ready';
   }
 }

@@ -17,6 +17,14 @@ export function addRunningTasks(
       { id: store.newId(), nowMs: 0 },
     );
     const status = { state: 'running', atMs: 0, message: 'started' } as const;
-    store.run((tx) => tx.create('task', { ...task, status, startedAtMs: 0, ...changes }));
+    store.run((tx) =>
+      tx.create('task', {
+        ...task,
+        attempt: tx.tasksBySlot(service.id, slot).length + 1,
+        status,
+        startedAtMs: 0,
+        ...changes,
+      }),
+    );
   }
 }

@@ -56,10 +56,11 @@ export function observeCluster(tx: ReadTx, leader: UpgradeLeaderState): Observed
   };
 }
 
-function hasSettled({ status, desiredState, startedAtMs }: Task, nowMs: number): boolean {
+function hasSettled({ status, desiredState, lostAtMs, startedAtMs }: Task, nowMs: number): boolean {
   return (
     status.state === 'running' &&
     desiredState === 'running' &&
+    lostAtMs === undefined &&
     startedAtMs !== undefined &&
     nowMs - startedAtMs >= SETTLED_MS
   );

@@ -11,7 +11,7 @@ import {
   updateService,
 } from '../control/service.ts';
 import { forgetVolume, useVolume } from '../control/volumes/volume.ts';
-import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
+import { rolloutPolicy } from '../tasks/rollout-policy.ts';
 import { VolumeCluster, mount, withMounts } from '../testing/volume-cluster.ts';
 import { RESERVATION_MS, recordDirectory, unsearchedDirectories } from './inventory.ts';
 import { restoreBindings } from './restore-bindings.ts';

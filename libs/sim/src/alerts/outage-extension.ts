@@ -10,8 +10,8 @@ import {
 import type { LeaderDuty } from '@skep/controlplane/parts';
 import { SwarmError, type Prng } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotificationChannel } from '@skep/orchestrator/control/notification';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import { createSilence } from '@skep/orchestrator/control/silence';
 import type { WriteTx } from '@skep/store';
 

@@ -1,6 +1,7 @@
 import { isTerminalState } from '@skep/model';
 import { isInPools } from '@skep/model/address-pools';
-import { requireCluster, updateCluster } from '@skep/orchestrator/control/cluster';
+import { updateCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import { createService, updateService } from '@skep/orchestrator/control/service';
 import type { ReadTx, WriteTx } from '@skep/store';
 

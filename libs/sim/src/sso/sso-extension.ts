@@ -2,7 +2,7 @@ import { encryptSsoSecret, ssoLoop, type Refresh } from '@skep/controlplane/sso'
 import { SwarmError, type RandomBytes } from '@skep/kernel';
 import type { SsoSettings, User } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import { signInSsoUser } from '@skep/orchestrator/control/sso-users';
 import type { ReadTx, WriteTx } from '@skep/store';
 

@@ -1,10 +1,9 @@
-import { z } from 'zod';
-
 import { historyKeyOf } from '@skep/controlplane';
 import { isWithinLast, tryParseJson } from '@skep/kernel';
 import type { User } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
+import { z } from 'zod';
 
 import { HistoryCipher } from '../../history/history-cipher.ts';
 

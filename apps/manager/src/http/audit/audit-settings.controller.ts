@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { AuditDestinationView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { AuditForwarderLoop } from '@skep/controlplane/audit-forwarding';
@@ -12,7 +11,7 @@ import {
   setAuditDestination,
   setAuditRetention,
 } from '@skep/orchestrator/control/audit';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';

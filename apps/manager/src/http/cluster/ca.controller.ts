@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { CaStatusView, RequestOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { caRotationEnv, prepareRoot } from '@skep/controlplane/ca-rotation';
@@ -12,7 +11,7 @@ import {
   rotateCa,
   type CaRotationEnv,
 } from '@skep/orchestrator/control/ca-rotation';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 
 import { Writer } from '../../audit/writer.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';

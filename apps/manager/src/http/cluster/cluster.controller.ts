@@ -1,6 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-import type { z } from 'zod';
-
 import type { ClusterRow, JoinTokensView, RaftView, RequestOf, ResponseOf } from '@skep/contract';
 import { syncUnlockKey, type ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
@@ -15,7 +13,9 @@ import {
   logSettingsOf,
 } from '@skep/model';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
-import { requireCluster, rotateNetworkKeys, updateCluster } from '@skep/orchestrator/control/cluster';
+import { rotateNetworkKeys, updateCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
+import type { z } from 'zod';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';

@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { DockerListenerView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
@@ -8,12 +7,12 @@ import { probeTls } from '@skep/io/tls-probe';
 import { defined, hostOf, type Clock } from '@skep/kernel';
 import { DOCKER_TLS_PORT } from '@skep/model';
 import { certificateConfigOf } from '@skep/orchestrator';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import {
   activeDockerListener,
   rotateDockerCa,
   updateDockerListener,
 } from '@skep/orchestrator/control/docker-listener';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { FloatingIpView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { encryptCredentials } from '@skep/controlplane/notifications';
@@ -7,8 +6,8 @@ import { floatingIpStateOf } from '@skep/health';
 import { defined, type RandomBytes } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
 import type { FloatingIp, FloatingIpHook } from '@skep/model/floating-ip';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { removeFloatingIp, setFloatingIp } from '@skep/orchestrator/control/floating-ip';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import type { Reader } from '@skep/reasons';
 
 import { Writer } from '../../audit/writer.ts';

@@ -1,12 +1,11 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { HeartbeatView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { encryptCredentials } from '@skep/controlplane/notifications';
 import { SwarmError, defined, formatDurationMs, type RandomBytes } from '@skep/kernel';
 import type { Cluster, Heartbeat } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { removeHeartbeat, requireHeartbeat, setHeartbeat } from '@skep/orchestrator/control/heartbeat';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer } from '../../audit/writer.ts';

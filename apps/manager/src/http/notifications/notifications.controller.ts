@@ -1,12 +1,11 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { NotificationChannelView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { NotificationLoop } from '@skep/controlplane/notifications';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { NotificationChannel } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { removeNotificationChannel, setNotificationChannel } from '@skep/orchestrator/control/notification';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer } from '../../audit/writer.ts';

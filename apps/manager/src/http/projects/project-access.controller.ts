@@ -1,13 +1,12 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf, RoleBindingView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { qualifiedName, type RoleBinding, type Share } from '@skep/model';
 import { ownerNameOf } from '@skep/orchestrator/control/access';
 import { invalidField } from '@skep/orchestrator/control/env';
+import { requireProject } from '@skep/orchestrator/control/find-project';
 import { bindingsOf, removeBinding, setBinding, setShare } from '@skep/orchestrator/control/project-access';
-import { requireProject } from '@skep/orchestrator/control/projects';
 import { notFound, resolveApiToken } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 

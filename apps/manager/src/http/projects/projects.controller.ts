@@ -1,20 +1,14 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { ProjectView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import { DEFAULT_PROJECT, projectPrefix, type Project } from '@skep/model';
 import { removeApiToken } from '@skep/orchestrator/control/access';
-import {
-  assertRemovable,
-  createProject,
-  removeProject,
-  requireProject,
-  updateProject,
-} from '@skep/orchestrator/control/projects';
+import { unshareCredentials } from '@skep/orchestrator/control/credentials';
+import { requireProject, updateProject } from '@skep/orchestrator/control/find-project';
+import { assertRemovable, createProject, removeProject } from '@skep/orchestrator/control/projects';
 import { projectOf, type ReadTx } from '@skep/store';
 
-import { unshareCredentials } from '@skep/orchestrator/control/credentials';
 import { grantsOf } from '../../access/authorization.ts';
 import { roleIn } from '../../access/grants.ts';
 import type { Principal } from '../../access/principal.ts';

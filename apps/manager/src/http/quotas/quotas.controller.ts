@@ -1,13 +1,12 @@
 import { hash } from 'node:crypto';
 
 import { Controller, Inject } from '@nestjs/common';
-
 import type { QuotaView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
 import { SwarmError, encodeCbor } from '@skep/kernel';
 import type { ProjectQuota } from '@skep/model';
-import { requireProject } from '@skep/orchestrator/control/projects';
+import { requireProject } from '@skep/orchestrator/control/find-project';
 import { quotaStatusOf, setProjectQuota } from '@skep/orchestrator/control/quota';
 import type { ReadTx } from '@skep/store';
 

@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf, VaultView } from '@skep/contract';
 import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { decryptCredentials, encryptCredentials } from '@skep/controlplane/notifications';
@@ -7,7 +6,7 @@ import { VaultReader, VaultSession, VaultSyncController, sendJson } from '@skep/
 import { SwarmError, defined, isSwarmError, present, type RandomBytes } from '@skep/kernel';
 import { DEFAULT_PROJECT } from '@skep/model';
 import type { VaultConnection, VaultSettings } from '@skep/model/vault';
-import { requireProject } from '@skep/orchestrator/control/projects';
+import { requireProject } from '@skep/orchestrator/control/find-project';
 import { setVault, vaultSecrets } from '@skep/orchestrator/control/secret-sources';
 
 import { Writer } from '../../audit/writer.ts';

@@ -1,12 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
-import type * as OpenId from 'openid-client';
-
 import type { ControlPlane } from '@skep/controlplane';
 import type { EgressPolicy } from '@skep/controlplane/notifications';
 import { decryptSsoSecret, type Claims, type Refresh } from '@skep/controlplane/sso';
 import { SwarmError, isDeepEqual, isRecord } from '@skep/kernel';
 import type { SsoSettings } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
+import type * as OpenId from 'openid-client';
 
 import { CONTROL_PLANE, SSO_EGRESS } from '../../core/tokens.ts';
 import { providerParameters, scopesOf } from './authorization-request.ts';

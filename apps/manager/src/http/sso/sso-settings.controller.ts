@@ -1,15 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf, SsoView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
 import { encryptSsoSecret } from '@skep/controlplane/sso';
 import type { RandomBytes } from '@skep/kernel';
 import type { SsoSettings } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { invalidField } from '@skep/orchestrator/control/env';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import { removeSso, requireSso, setSso } from '@skep/orchestrator/control/sso-settings';
 
 import { AuditLog } from '../../audit/audit-log.ts';

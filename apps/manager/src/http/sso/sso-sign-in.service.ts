@@ -1,14 +1,13 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { z } from 'zod';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { auditOfSsoChange, decryptSsoSecret, encryptSsoSecret, identityOf } from '@skep/controlplane/sso';
 import { SwarmError, isSwarmError, isWithinLast, type Clock, type RandomBytes } from '@skep/kernel';
 import type { SsoSettings, User } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import { requireSso } from '@skep/orchestrator/control/sso-settings';
 import { findSsoUser, signInSsoUser, type Confirmation } from '@skep/orchestrator/control/sso-users';
+import { z } from 'zod';
 
 import { newCredential } from '../../access/credential.ts';
 import { FailureAudit } from '../../audit/failure-audit.ts';

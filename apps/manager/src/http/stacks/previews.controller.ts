@@ -1,9 +1,9 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { BodyOf, PreviewsView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { GitOpsPorts } from '@skep/controlplane/gitops';
 import { encryptCredentials } from '@skep/controlplane/notifications';
+import { resolvesWithin } from '@skep/io/timers';
 import {
   SwarmError,
   defined,
@@ -15,6 +15,7 @@ import {
 } from '@skep/kernel';
 import type { Preview, PreviewOptions, PreviewSettings, StackGit } from '@skep/model';
 import { invalidField } from '@skep/orchestrator/control/env';
+import { findProject } from '@skep/orchestrator/control/find-project';
 import { PREVIEW_USER, generatedPasswordOf } from '@skep/orchestrator/control/previews/preview-access';
 import {
   approvePreview,
@@ -24,12 +25,11 @@ import {
   setPreviewSettings,
   type PreviewTarget,
 } from '@skep/orchestrator/control/previews/preview-commands';
-import { createProject, findProject } from '@skep/orchestrator/control/projects';
+import { createProject } from '@skep/orchestrator/control/projects';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 import { completeState, type ReadTx, type WriteTx } from '@skep/store';
 
-import { resolvesWithin } from '@skep/io/timers';
 import { assertPermission, grantsOf } from '../../access/authorization.ts';
 import { Writer } from '../../audit/writer.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';

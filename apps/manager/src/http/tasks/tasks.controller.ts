@@ -1,9 +1,8 @@
 import { Controller, Inject, type StreamableFile } from '@nestjs/common';
-
 import { mask, type RequestOf, type ResponseOf, type TaskView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { isSwarmError, type Clock } from '@skep/kernel';
-import type { Task } from '@skep/model';
+import { shownDesiredState, type Task } from '@skep/model';
 import { isTaskCurrent } from '@skep/orchestrator';
 import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
 import { taskFacts, taskProblem, type Reader } from '@skep/reasons';
@@ -43,7 +42,7 @@ export class TasksController {
     });
     const nowMs = this.clock.nowMs();
     return listResponse(page, (task) =>
-      JSON.stringify(withWhy(withoutClientData(task), taskProblem(taskFacts(task), nodeOf, nowMs), reader)),
+      JSON.stringify(withWhy(toTaskView(task), taskProblem(taskFacts(task), nodeOf, nowMs), reader)),
     );
   }
 
@@ -53,7 +52,7 @@ export class TasksController {
   }
 
   #withWhy(tx: ReadTx, task: Task, reader: Reader): TaskView {
-    return withWhy(withoutClientData(task), problemOfTask(tx, task, this.clock.nowMs()), reader);
+    return withWhy(toTaskView(task), problemOfTask(tx, task, this.clock.nowMs()), reader);
   }
 
   @Handles('getTaskProbes')
@@ -106,6 +105,11 @@ export class TasksController {
   }
 }
 
+const toTaskView = (task: Task): Task => ({
+  ...withoutClientData(task),
+  desiredState: shownDesiredState(task),
+});
+
 /**
  * The address of a client is for readers of the audit log only. Its variables can be personal credentials, so they are
  * masked for every role, regardless of the cluster's setting.
@@ -134,7 +138,7 @@ function matchesTask(tx: ReadTx, task: Task, query: RequestOf<'listTasks'>['quer
     oneOff === (task.oneOff !== undefined) &&
     (slot === undefined || task.slot === slot) &&
     isAny(state, (value) => task.status.state === value) &&
-    isAny(desiredState, (value) => task.desiredState === value) &&
+    isAny(desiredState, (value) => shownDesiredState(task) === value) &&
     (upToDate !== true || isUpToDate(tx, task))
   );
 }

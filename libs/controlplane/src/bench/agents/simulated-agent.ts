@@ -1,5 +1,12 @@
 import { decodeCbor, encodeCbor } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, SESSION_LEVEL, type Task, type TaskState, type TaskStatus } from '@skep/model';
+import {
+  SESSION_LEVEL,
+  SESSION_LEVEL_LABEL,
+  isStatusStale,
+  type Task,
+  type TaskState,
+  type TaskStatus,
+} from '@skep/model';
 import {
   HOST_METRICS,
   SESSION_PROTOCOL_VERSION,
@@ -166,6 +173,7 @@ export class SimulatedAgent {
         this.#tasks.delete(change.id);
       } else {
         this.#setDesired(change.id, change.value.desiredState);
+        this.#confirm(change.id, change.value.status);
       }
     }
   }
@@ -179,6 +187,15 @@ export class SimulatedAgent {
     } else if (existing.desired !== desired) {
       existing.desired = desired;
       this.#later(id, STOP_MS);
+    }
+  }
+
+  /** The leader asks for a report by marking its copy of the status as stale. */
+  #confirm(id: string, status: TaskStatus): void {
+    if (isStatusStale(status) && this.#tasks.get(id)?.state === status.state) {
+      const { reason: _stale, ...own } = status;
+      this.#waiting.set(id, own);
+      this.#flush();
     }
   }
 

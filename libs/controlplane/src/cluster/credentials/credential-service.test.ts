@@ -67,7 +67,7 @@ test('sends credentials only to the node whose task needs the image', async () =
 
 test('sends credentials to a node that returns while its task can still be adopted', async () => {
   const { requestCredentials, run } = newCluster([{ credentials }]);
-  run((tx) => tx.patch('task', 't1', { desiredState: 'shutdown', lostAtMs: 1 }));
+  run((tx) => tx.patch('task', 't1', { lostAtMs: 1 }));
   expect(await requestCredentials()).toMatchObject({ login: { credentials } });
 });
 

@@ -2,7 +2,6 @@ import { SwarmError, type Clock } from '@skep/kernel';
 import {
   imagesOf,
   compareTaskStates,
-  isLostTask,
   isTerminalState,
   originServiceIdOf,
   type Login,
@@ -115,7 +114,7 @@ export class CredentialService {
         task?.nodeId === nodeId &&
         imagesOf(task.spec.container).some((own) => image === own || image.startsWith(`${own}@sha256:`)) &&
         !isTerminalState(task.status.state) &&
-        (compareTaskStates(task.desiredState, 'running') <= 0 || isLostTask(task));
+        compareTaskStates(task.desiredState, 'running') <= 0;
       if (!isNeeded) {
         throw new SwarmError('permission_denied', `no task on this node currently needs ${image}`);
       }

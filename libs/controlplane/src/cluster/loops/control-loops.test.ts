@@ -1,7 +1,5 @@
+import { crashLoopOf, shownDesiredState, type ServiceSpec, type UpdateConfig } from '@skep/model';
 import { convergenceProblem } from '@skep/orchestrator/checkers';
-import { describe, expect, test } from 'vitest';
-
-import { crashLoopOf, type ServiceSpec, type UpdateConfig } from '@skep/model';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
 import { removeNode } from '@skep/orchestrator/control/node';
 import {
@@ -10,6 +8,7 @@ import {
   scaleService,
   updateService,
 } from '@skep/orchestrator/control/service';
+import { describe, expect, test } from 'vitest';
 
 import { deploy, nodesOf, setUp } from './testing/cluster-helpers.ts';
 import { aSpec, type MiniCluster } from './testing/mini-cluster.ts';
@@ -227,7 +226,7 @@ describe('nodes', () => {
     const tookMs = cluster.until(() => nodesOf(cluster, id).filter((node) => node !== 'n1').length === 6);
     expect(tookMs).toBeLessThan(200);
     const lost = cluster.store.view().tasksByNode('n1');
-    expect(lost.map(({ desiredState, status }) => [desiredState, status.state])).toEqual([
+    expect(lost.map((task) => [shownDesiredState(task), task.status.state])).toEqual([
       ['shutdown', 'running'],
       ['shutdown', 'running'],
     ]);

@@ -11,7 +11,7 @@ import { WakeTimes } from './wake-times.ts';
 import { WorkQueue, type PassScope } from './work-queue.ts';
 
 export interface ControlLoopPorts extends ReadsState {
-  readonly clock: Pick<Clock, 'nowMs'>;
+  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>;
   readonly timers: Timers;
   readonly log: LoopLog;
   /** A new 25-character object id. */
@@ -212,7 +212,7 @@ export class ControlLoops {
     return this.#ports.view((tx) => this.#timeRepair.isDue(tx, nowMs));
   }
 
-  /** Takes the place of a pass, so that no new task is older than its predecessor. */
+  /** Takes the place of a pass, so that no delay or deadline counts from the future. */
   #repairTimes(): void {
     const term = this.#term;
     this.#isPassRunning = true;
@@ -232,6 +232,7 @@ export class ControlLoops {
     return runPass(tx, {
       work: this.#work,
       createMax: this.#ports.createMax ?? PASS_CREATE_MAX,
+      monotonicMs: this.#ports.clock.monotonicMs(),
       wakeTimes: this.#wakeTimes,
       allocator: this.#allocator,
       newId: this.#ports.newId,

@@ -1,7 +1,6 @@
-import { describe, expect, test } from 'vitest';
-
 import { START_AFTER_LABEL, type Service, type ServiceSpec, type Task } from '@skep/model';
 import { createService, rollbackService, updateService } from '@skep/orchestrator/control/service';
+import { describe, expect, test } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 
@@ -68,6 +67,7 @@ describe('a one-shot service', () => {
     cluster.pass(10_000);
     deploy(cluster, { migrate: 'ok:1' });
     cluster.until(() => stateOf(cluster, 'migrate') === 'completed');
+    cluster.pass(100);
     expect(history(cluster, id)).toEqual(['good shutdown', 'ok:1 complete']);
   });
 

@@ -193,7 +193,7 @@ test.each<[string, 'assigned' | 'preparing' | 'starting', Partial<ServiceSpec>]>
   expect(cluster.running(id).map((task) => task.id)).toEqual([taskId]);
 });
 
-test('if the label returns while both tasks are starting, the one that is further stays', () => {
+test('if the label returns while both tasks are starting, the first one that runs stays', () => {
   const cluster = setUp(2);
   cluster.patchNode('n1', { labels: { tier: 'web' } });
   const id = deploy(cluster, aSpec('web', 1, { task: TASK, update: { order: 'start-first' } }));
@@ -206,6 +206,9 @@ test('if the label returns while both tasks are starting, the one that is furthe
   cluster.run((tx) => tx.setTaskStatus(replacement.id, { state: 'starting', message: '', atMs: tx.nowMs }));
   cluster.patchNode('n1', { labels: { tier: 'web' } });
   cluster.pass(2000);
+  expect(cluster.tasks(id)).toHaveLength(2);
+  cluster.run((tx) => tx.setTaskStatus(replacement.id, { state: 'running', message: '', atMs: tx.nowMs }));
+  cluster.pass(100);
   const kept = cluster.tasks(id).filter(({ desiredState }) => desiredState === 'running');
   expect(kept.map((task) => task.id)).toEqual([replacement.id]);
 });

@@ -1,5 +1,3 @@
-import { describe, expect, test } from 'vitest';
-
 import { STACK_LABEL, rollbackTarget, type ServiceSpec, type TaskSpec } from '@skep/model';
 import { createNetwork } from '@skep/orchestrator/control/network';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
@@ -11,6 +9,7 @@ import {
   withImage,
 } from '@skep/orchestrator/control/service';
 import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import { describe, expect, test } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 
@@ -445,17 +444,6 @@ describe('a rollback', () => {
     web.release('good:2');
     expect(rollbackTarget(web.service())).toBeUndefined();
   });
-});
-
-test('an update that an older manager has left blocked gets its last good revision', () => {
-  const web = setUp(AFTER_JOB);
-  afterMigration('fail')(web);
-  web.scale(3);
-  web.act((tx) =>
-    tx.patch('service', web.service().id, { lastGood: undefined, isPreviousUnserved: undefined }),
-  );
-  web.crashAll();
-  expect(web.images()).toEqual(good(3));
 });
 
 test('a failed one-shot does not fall back to the run before it', () => {

@@ -35,7 +35,7 @@ function planInFull(cluster: MiniCluster, exceptId = ''): Planned<unknown>['acti
   work.services.delete(exceptId);
   const context = { work, createMax: 1000, wakeTimes: new WakeTimes(), allocator: new AddressAllocator() };
   return cluster.store.plan(
-    (tx) => runPass(tx, { ...context, newId: cluster.newId, onProblem: () => undefined }),
+    (tx) => runPass(tx, { ...context, monotonicMs: 0, newId: cluster.newId, onProblem: () => undefined }),
     cluster,
   ).actions;
 }

@@ -1,9 +1,9 @@
-import { expect, test } from 'vitest';
-
 import { checkUniqueAllocations } from '@skep/orchestrator/checkers';
-import { requireCluster, updateCluster } from '@skep/orchestrator/control/cluster';
+import { updateCluster } from '@skep/orchestrator/control/cluster';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import { createService, updateService } from '@skep/orchestrator/control/service';
+import { expect, test } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 
@@ -55,6 +55,7 @@ test('it grows for a VIP, fills a small pool, and continues in an added pool', (
 test('after a change of the pools, the old subnet stays until its last task is replaced', () => {
   const cluster = new Cluster();
   const web = cluster.publish('web', 2);
+  cluster.pass(10_000);
   const before = cluster.running(web);
   cluster.setPools(['10.80.0.0/13']);
   expect(cluster.subnets).toEqual(['10.0.0.0/24', '10.80.0.0/24']);

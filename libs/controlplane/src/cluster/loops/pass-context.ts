@@ -6,6 +6,7 @@ import type { WorkQueue } from './work-queue.ts';
 export interface PassContext {
   /** The maximum number of new tasks per pass, so that a huge service does not starve the others. */
   readonly createMax: number;
+  readonly monotonicMs: number;
   readonly work: WorkQueue;
   readonly wakeTimes: WakeTimes;
   readonly allocator: AddressAllocator;

@@ -1,5 +1,3 @@
-import { expect, test } from 'vitest';
-
 import { START_AFTER_LABEL, isTerminalState, type ServiceSpec, type Task, type Service } from '@skep/model';
 import { imageDigestOf, recordImageDigest } from '@skep/orchestrator';
 import { resumeRollout } from '@skep/orchestrator/control/rollout';
@@ -11,6 +9,7 @@ import {
   updateService,
 } from '@skep/orchestrator/control/service';
 import type { WriteTx } from '@skep/store';
+import { expect, test } from 'vitest';
 
 import { deploy, setUp } from './testing/cluster-helpers.ts';
 import { aSpec } from './testing/mini-cluster.ts';
@@ -199,7 +198,7 @@ test('the steps wait for the dependencies', () => {
 
 test.each([
   ['b', 'v2 v2'],
-  ['bad', ''],
+  ['bad', 'v1 v1'],
 ])('a release without replicas defers its step "%s"', (step, images) => {
   const { act, update, ran, serving } = start();
   update(release('v2', [step], { mode: { type: 'replicated', replicas: 0 } }));

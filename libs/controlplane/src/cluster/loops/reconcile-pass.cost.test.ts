@@ -24,7 +24,7 @@ function elect(serviceCount: number) {
   cluster.store.onApplied(({ events }) => work.addEvents(cluster.view, events));
   const context = { work, createMax: 8, wakeTimes: new WakeTimes(), allocator: new AddressAllocator() };
   const pass = (tx: WriteTx): PassResult =>
-    runPass(tx, { ...context, newId: cluster.newId, onProblem: () => undefined });
+    runPass(tx, { ...context, monotonicMs: 0, newId: cluster.newId, onProblem: () => undefined });
   /** Returns the reads of the largest pass. */
   const drain = async (): Promise<number> => {
     let largest = 0;

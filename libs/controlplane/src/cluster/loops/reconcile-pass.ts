@@ -1,12 +1,13 @@
-import { isSidecar, type Task } from '@skep/model';
+import { isActiveTask, isSidecar, type Task } from '@skep/model';
 import {
   VolumeIndex,
-  restoreBindings,
   allocateNetwork,
   allocateTask,
   groupTasks,
   reconcileIngressSubnets,
   recordAllocationError,
+  recordExpectedPorts,
+  restoreBindings,
   scheduleTasks,
   targetServiceOf,
 } from '@skep/orchestrator';
@@ -228,7 +229,10 @@ function placeTasks(
     if (error !== undefined && task.status.state === 'new' && task.specVersion === service.specVersion) {
       recordAllocationError(tx, task, error);
       unplaced += 1;
-    } else if (task.status.state === 'pending' || allocateTask(tx, service, task, allocator)) {
+    } else if (task.status.state === 'pending') {
+      ready.push(task);
+    } else if (allocateTask(tx, service, task, allocator)) {
+      recordExpectedPorts(tx, service, task);
       ready.push(tx.get('task', id) ?? task);
     } else {
       unplaced += 1;
@@ -241,6 +245,5 @@ function placeTasks(
 }
 
 function isPlaceable(task: Task): boolean {
-  const isActive = task.desiredState === 'running' || task.desiredState === 'ready';
-  return isActive && (task.status.state === 'new' || task.status.state === 'pending');
+  return isActiveTask(task) && (task.status.state === 'new' || task.status.state === 'pending');
 }

@@ -31,6 +31,7 @@ describe('a converged service', () => {
         runPass(tx, {
           work,
           createMax: 100,
+          monotonicMs: 0,
           wakeTimes: new WakeTimes(),
           allocator: new AddressAllocator(),
           newId: cluster.newId,
@@ -47,6 +48,7 @@ describe('a converged service', () => {
     cluster.addNode('n1');
     serviceId = cluster.run((tx) => createService(tx, aSpec('web', REPLICAS), cluster)).id;
     cluster.until(() => cluster.running(serviceId).length === REPLICAS);
+    cluster.pass(10_000);
     work.rebuild(cluster.store.view());
     stop = cluster.store.onApplied(({ events }) => {
       work.addEvents(cluster.store.view(), events);
@@ -67,7 +69,7 @@ describe('a converged service', () => {
   test('reconciles only one slot when a task ends', () => {
     end(7);
     expect(work.services.size).toBe(0);
-    // The reconciler and the check of the order read the slot's one task. The reaper and the scheduler also read its replacement.
+    // The reconciler and the numbering of the attempt read the slot's one task. The reaper and the scheduler also read its replacement.
     expect(countTaskReads()).toBe(6);
     expect(work.hasServices).toBe(false);
   });

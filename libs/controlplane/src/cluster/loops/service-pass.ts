@@ -9,48 +9,51 @@ import {
   type Task,
 } from '@skep/model';
 import {
+  ROLLOUT,
+  SERVICE,
   allocateService,
-  quotaNodesOf,
-  handoverWakeAtMs,
-  settleHandover,
-  syncDefaultOrder,
   applyTaskPlan,
-  planLostTasks,
-  startGate,
-  evictionOf,
-  hasRunningDependents,
+  blockingDependency,
   continueScaleUp,
-  isActive,
+  dependencyHold,
+  evictionOf,
+  followTargets,
+  handoverWakeAtMs,
+  hasRunningDependents,
   isMigration,
   isOnCrowdedNode,
-  isRetired,
-  settledStateOf,
+  planLostTasks,
+  quotaNodesOf,
   reapService,
   reapTasks,
-  reconcileSlots,
   reconcileService,
-  removeServiceIfEmpty,
+  reconcileSlots,
   recordWait,
-  runSchedule,
-  blockingDependency,
-  dependencyHold,
-  recoverLastGood,
+  removeServiceIfEmpty,
   runPreStart,
+  runSchedule,
+  seatedSetsOf,
   serviceNameOfGroup,
-  superviseSteps,
-  followTargets,
+  serviceStayReason,
+  settleHandover,
+  settledStateOf,
   sidecarEvictionOf,
+  startGate,
+  startedTaskOf,
+  superviseSteps,
   syncAwaitedSidecars,
+  syncDefaultOrder,
   syncFoundData,
   syncSidecarFields,
   targetTasksOf,
   type ReconcileInput,
   type VolumeIndex,
 } from '@skep/orchestrator';
+import { applyRuling } from '@skep/orchestrator/control/apply-ruling';
 import type { WriteTx } from '@skep/store';
 
 import type { PassContext } from './pass-context.ts';
-import { ROLLOUT_SLOT, slotKey } from './work-queue.ts';
+import { slotKey } from './work-queue.ts';
 
 /** Any change in its project can release the quota that a global service waits for. */
 const QUOTA_RETRY_MS = 5000;
@@ -76,7 +79,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     return false;
   }
   const synced = syncSidecarFields(tx, syncFoundData(tx, stored, context.volumes));
-  const routed = syncDefaultOrder(tx, settleHandover(tx, recoverLastGood(tx, synced)));
+  const routed = syncDefaultOrder(tx, settleHandover(tx, synced));
   const { service, error } = allocateService(tx, routed, context.allocator);
   if (error !== undefined) {
     work.unallocated.set(serviceId, error);
@@ -106,51 +109,56 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     quotaRetryAtMs = allowed.shortage && tx.nowMs + QUOTA_RETRY_MS;
     return allowed.nodes;
   };
+  const held = tx.get('service', serviceId) ?? service;
   const plan = reconcileService({
     ...input,
     targets,
     tasks,
-    service: tx.get('service', serviceId) ?? service,
+    service: held,
     hold,
     hasRunningDependents: () => hasRunningDependents(tx, service, tx.nowMs),
     nodes,
     createMax: context.createMax - context.created.length,
   });
+  if (plan.ruling !== undefined) {
+    applyRuling(tx, held, plan.ruling);
+    work.recordServicePass(serviceId);
+    return true;
+  }
   context.created.push(...applyTaskPlan(tx, service, plan, context.newId));
   if (targets !== undefined) {
     syncAwaitedSidecars(tx, service, targets);
   }
   const current = tx.get('service', serviceId);
-  const isIdle = plan.create.length + plan.stop.length + plan.start.length === 0;
+  const isIdle = plan.create.length + plan.stop.length + plan.start.length + plan.lose.length === 0;
   const remaining = isIdle ? tasks : tx.tasksByService(serviceId);
   const reapAtMs = reapTasks(tx, remaining, current);
   removeServiceIfEmpty(tx, current);
   context.taskCount += remaining.length + plan.stop.length;
   const isWaiting = [error, hold, quotaRetryAtMs].some((cause) => cause !== undefined);
-  const settled = isWaiting ? undefined : settledStateOf(service, plan, remaining);
+  const settled = isWaiting
+    ? undefined
+    : settledStateOf(service, plan, () => startedTaskOf(service, remaining));
   work.recordServicePass(serviceId, settled, plan.growth);
   const serviceAtMs = earliest(handoverWakeAtMs(service, tx.nowMs), quotaRetryAtMs, schedule.wakeAtMs);
-  const slotsAtMs = earliest(plan.wakeAtMs, settleAtMs, reapAtMs);
+  const historyAtMs = earliest(settleAtMs, reapAtMs);
   if (settled === undefined) {
-    wakeTimes.set(serviceId, earliest(serviceAtMs, slotsAtMs, plan.rolloutWakeAtMs));
+    const planAtMs = [...plan.wakes.values()].reduce<number | undefined>((a, b) => earliest(a, b), undefined);
+    wakeTimes.set(serviceId, earliest(serviceAtMs, historyAtMs, planAtMs));
     return plan.hasMore === true;
   }
-  // Otherwise each restart delay would end in another full pass.
-  if (slotsAtMs !== undefined) {
-    remaining
-      .filter(mayNeedTimer)
-      .forEach((task) => wakeTimes.set(slotKey(serviceId, slotOrNodeOf(task)), slotsAtMs));
+  // Each slot has its own timer. Otherwise each restart delay would end in another full pass.
+  const { wakes } = plan;
+  wakes.forEach((atMs, key) => key !== SERVICE && wakeTimes.set(slotKey(serviceId, key), atMs));
+  for (const key of historyAtMs === undefined ? [] : remaining.filter(isLeaving).map(slotOrNodeOf)) {
+    wakeTimes.set(slotKey(serviceId, key), earliest(historyAtMs, wakes.get(key)));
   }
-  wakeTimes.set(serviceId, earliest(serviceAtMs, settled.progress ? undefined : plan.rolloutWakeAtMs));
-  wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), settled.progress && plan.rolloutWakeAtMs);
+  wakeTimes.set(serviceId, earliest(serviceAtMs, wakes.get(SERVICE)));
   return false;
 }
 
-/** No delay or deadline applies to a slot that has only running tasks and history. */
-const mayNeedTimer = (task: Task): boolean =>
-  isActive(task)
-    ? task.status.state !== 'running'
-    : !isRetired(task) || isLostTask(task) || task.desiredState === 'remove';
+/** Whether a task waits for its adoption or its deletion. */
+const isLeaving = (task: Task): boolean => isLostTask(task) || task.desiredState === 'remove';
 
 /** Creates the next slots of settled services that are scaling up, within the limit of this pass. */
 export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
@@ -194,12 +202,9 @@ export function runSlotPass(
   queued: readonly string[],
   context: ServiceContext,
 ): boolean {
-  const slots = queued.filter((slot) => slot !== ROLLOUT_SLOT);
+  const slots = queued.filter((slot) => slot !== ROLLOUT);
   const service = tx.get('service', serviceId);
   if (service === undefined || isSuspended(service) || isRunSkipped(service)) {
-    return false;
-  }
-  if (recoverLastGood(tx, service, slots) !== service) {
     return false;
   }
   const progress = context.work.settled.get(serviceId)?.progress;
@@ -208,22 +213,22 @@ export function runSlotPass(
     slots.map((slot) => [slot, settleLostTasks(tx, input, () => tx.tasksBySlot(serviceId, slot), context)]),
   );
   const tasksOf = (slot: string): readonly Task[] => settled.get(slot)?.tasks ?? [];
-  const result = isOnCrowdedNode(tx, service, slots.flatMap(tasksOf))
+  const plan = isOnCrowdedNode(tx, service, slots.flatMap(tasksOf))
     ? undefined
     : reconcileSlots({ ...input, tasksOf }, slots, progress);
-  if (result === undefined) {
+  if (plan === undefined) {
     return false;
   }
-  context.created.push(...applyTaskPlan(tx, service, result.plan, context.newId));
-  for (const [slot, wakeAtMs] of result.wakes) {
+  context.created.push(...applyTaskPlan(tx, service, plan, context.newId));
+  for (const slot of slots) {
     const reapAtMs = reapTasks(tx, tx.tasksBySlot(serviceId, slot), service);
     context.wakeTimes.set(
       slotKey(serviceId, slot),
-      earliest(wakeAtMs, settled.get(slot)?.wakeAtMs, reapAtMs),
+      earliest(plan.wakes.get(slot), settled.get(slot)?.wakeAtMs, reapAtMs),
     );
   }
   if (progress !== undefined) {
-    context.wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), result.plan.rolloutWakeAtMs);
+    context.wakeTimes.set(slotKey(serviceId, ROLLOUT), plan.wakes.get(ROLLOUT));
   }
   removeServiceIfEmpty(tx, service);
   return true;
@@ -237,6 +242,8 @@ function inputOf(tx: WriteTx, service: Service, context: ServiceContext): Omit<R
     eviction: (task) =>
       evictionOf(context.volumes, service, task) ??
       (hasSidecars ? sidecarEvictionOf(context.volumes, task) : undefined),
+    watchedMs: ({ id }) => context.work.watch(id, context.monotonicMs),
+    canMove: () => serviceStayReason(tx, service) === undefined,
     isAwaited: () => (isAwaited ??= isMigration(tx, service)),
     isOnlyAddressWaiter: () =>
       [...context.work.waiting]
@@ -264,9 +271,11 @@ function settleLostTasks(
   if (!isFollower && !tasks.some(isLostTask)) {
     return { tasks };
   }
-  const plan = isFollower ? followTargets(tx, tasks) : planLostTasks(tx, { ...input, tasks });
+  const plan = isFollower
+    ? followTargets(tx, tasks)
+    : planLostTasks(tx, input, seatedSetsOf(input.service, tasks));
   applyTaskPlan(tx, input.service, plan, newId);
-  return { tasks: read(), wakeAtMs: plan.wakeAtMs };
+  return { tasks: read(), wakeAtMs: plan.wakes.get(SERVICE) };
 }
 
 function earliest(...timesMs: readonly (number | undefined)[]): number | undefined {
@@ -293,7 +302,7 @@ function runWithoutService(tx: WriteTx, id: string, { work, volumes }: ServiceCo
 function dropTasks(tx: WriteTx, serviceId: string): number | undefined {
   for (const task of tx.tasksByService(serviceId)) {
     if (task.desiredState !== 'remove') {
-      tx.patch('task', task.id, { desiredState: 'remove' });
+      tx.patch('task', task.id, { desiredState: 'remove', lostAtMs: undefined });
     }
   }
   return reapService(tx, serviceId, undefined);

@@ -32,7 +32,7 @@ function isWaiting(task: Task | undefined): boolean {
 }
 
 const isPlacedLater = (task: Task | undefined): boolean =>
-  (task?.replaces ?? task?.targetTaskId) !== undefined;
+  task?.cause === 'move' || task?.targetTaskId !== undefined;
 
 /** Whether a task change can affect its service's plan. Intermediate start states cannot. */
 function affectsService(before: Task | undefined, after: Task | undefined): boolean {
@@ -43,7 +43,9 @@ function affectsService(before: Task | undefined, after: Task | undefined): bool
   return (
     before.desiredState !== after.desiredState ||
     before.nodeId !== after.nodeId ||
-    before.lostAtMs !== undefined ||
+    (before.lostAtMs ?? after.lostAtMs) !== undefined ||
+    before.isChallenger !== after.isChallenger ||
+    (before.proof !== after.proof && after.proof === 'confirmed') ||
     before.status.readiness !== after.status.readiness ||
     (was !== is && (is === after.desiredState || is === 'running' || isTerminalState(is)))
   );
@@ -85,9 +87,6 @@ function affectsServices(before: Cluster | undefined, after: Cluster | undefined
   return !isDeepEqual({ ...before, ...ignored }, { ...after, ...ignored });
 }
 
-/** The pseudo slot for the update of a service. The key of a real slot is its number, or a node ID; see `slotOrNodeOf`. */
-export const ROLLOUT_SLOT = '(rollout)';
-
 /** Returns the {@link WakeTimes} key of a slot. The key of a service is its ID. */
 export function slotKey(serviceId: string, slot: string): string {
   return `${serviceId}/${slot}`;
@@ -128,6 +127,8 @@ export class WorkQueue {
   /** Tasks may run without a binding to their volumes; see `restoreBindings`. */
   isBindingCheckDue = false;
   #unreadTaskIds: string[] = [];
+  /** When this leader began to watch each task that has yet to prove itself, on its monotonic clock. */
+  readonly #watchedSinceMs = new Map<string, number>();
 
   get hasServices(): boolean {
     return this.services.size > 0 || this.slots.size > 0 || this.growth.size > 0;
@@ -226,6 +227,13 @@ export class WorkQueue {
     }
   }
 
+  /** Returns for how long a running task has been watched. The first call starts that time. */
+  watch(taskId: string, monotonicMs: number): number {
+    const sinceMs = this.#watchedSinceMs.get(taskId) ?? monotonicMs;
+    this.#watchedSinceMs.set(taskId, sinceMs);
+    return monotonicMs - sinceMs;
+  }
+
   /** Records the result of a full pass. */
   recordServicePass(serviceId: string, settled?: SettledService, growth?: PendingScaleUp): void {
     setOrDelete(this.settled, serviceId, settled);
@@ -305,6 +313,9 @@ export class WorkQueue {
 
   #onTask(id: string, before: Task | undefined, after: Task | undefined): void {
     const hasFreedResources = this.nodes.syncTask(id, after);
+    if (after?.status.state !== 'running' || after.proof !== undefined) {
+      this.#watchedSinceMs.delete(id);
+    }
     if (isWaiting(after)) {
       this.waiting.add(id);
       // A rebalance creates its tasks outside a pass, so no pass has tried to place them. A target waits for its sidecars.

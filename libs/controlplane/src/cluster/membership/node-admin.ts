@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 
-import { setJoinTokens, requireCluster } from '@skep/orchestrator/control/cluster';
+import { setJoinTokens } from '@skep/orchestrator/control/cluster';
 import { removeNode, updateNode } from '@skep/orchestrator/control/node';
 import { assertNothingRunsTwice } from '@skep/orchestrator/control/node-failover';
-import { resolveNode } from '@skep/orchestrator/control/resolve';
+import { requireCluster, resolveNode } from '@skep/orchestrator/control/resolve';
 import type { WriteTx } from '@skep/store';
 import { newJoinToken } from '@skep/wire';
 

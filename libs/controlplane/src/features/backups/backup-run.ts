@@ -14,7 +14,7 @@ import {
   type BackupScope,
 } from '@skep/orchestrator';
 import { backupResultOf, recordBackup, requireBackupPlan } from '@skep/orchestrator/control/backup';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 
 import { type EventDraft, leaderContext } from '../../consensus/state/state-access.ts';
 import type { VolumeSelection } from './archive/volume-selection.ts';

@@ -11,7 +11,7 @@ import {
   servedRoutesOf,
 } from '@skep/orchestrator';
 import { setAcmeThumbprint } from '@skep/orchestrator/control/certificate';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import type { PatchFields, StoreEvent, Subscription, WriteTx } from '@skep/store';
 
 import type { RootCa } from '../../cluster/ca/authority.ts';

@@ -179,9 +179,14 @@ describe('a change of the replicas', () => {
 });
 
 describe('a resumed or promoted update', () => {
+  test('is not live while its revision is a candidate', () => {
+    expect(resultOf(aService(updated('completed')), [aTask('running')], UPDATE).state).toBe('inProgress');
+  });
+
   test('has the result of the stored status', () => {
+    const revisions = [{ specVersion: 5, state: 'good' as const }];
     const at = (state: UpdateStatus['state'], more: Partial<UpdateStatus> = {}, specVersion = 5) =>
-      resultOf(aService({ ...updated(state, more), specVersion }), [aTask('running')], UPDATE);
+      resultOf(aService({ ...updated(state, more), specVersion, revisions }), [aTask('running')], UPDATE);
     expect(at('updating')).toMatchObject({ state: 'inProgress' });
     expect(at('completed')).toMatchObject({ state: 'live' });
     expect(at('rollback_completed')).toMatchObject({ state: 'live' });

@@ -1,8 +1,8 @@
 import { backoffMs, defined, errorMessage, isDeepEqual } from '@skep/kernel';
 import type { FloatingIp, FloatingIpHook, FloatingIpHookStatus } from '@skep/model/floating-ip';
 import { decideHook, nextVrrpHolderId, planMembers, serverIdOf } from '@skep/orchestrator';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { recordFloatingIp } from '@skep/orchestrator/control/floating-ip';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import type { ReadTx, Subscription } from '@skep/store';
 
 import type { CredentialUse } from '../../cluster/credentials/credential-audit.ts';

@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import type { NotificationChannel, QueuedMessage } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
 import {

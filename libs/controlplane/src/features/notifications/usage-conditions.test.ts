@@ -1,8 +1,7 @@
-import { expect, test } from 'vitest';
-
 import { DEFAULT_ALERT_THRESHOLDS, type AlertThresholds, type Cluster } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotified } from '@skep/orchestrator/control/notification';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { expect, test } from 'vitest';
 
 import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { UsageView } from '../../cluster/dispatcher/nodes/usage-cache.ts';

@@ -1,6 +1,6 @@
 import { defined, errorMessage, isDeepEqual, isWithinLast, type RandomBytes } from '@skep/kernel';
 import type { SsoSettings, SsoStatus } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster } from '@skep/orchestrator/control/resolve';
 import {
   confirmed,
   isSsoUser,

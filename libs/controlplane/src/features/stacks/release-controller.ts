@@ -1,5 +1,11 @@
-import { STACK_LABEL, isRollbackRollout, type Deployment, type Service, type Stack } from '@skep/model';
-import { hasReleaseFailed } from '@skep/orchestrator';
+import {
+  STACK_LABEL,
+  hasReleaseFailed,
+  isRollbackRollout,
+  type Deployment,
+  type Service,
+  type Stack,
+} from '@skep/model';
 import { releasedPayloads, settlePayloads } from '@skep/orchestrator/control/retained-objects';
 import { completeRelease, isSettlementDue } from '@skep/orchestrator/control/stacks/stack-prune';
 import { failureToRollBack } from '@skep/orchestrator/control/stacks/stack-releases';

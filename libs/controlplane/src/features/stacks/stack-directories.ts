@@ -16,6 +16,7 @@ import {
   dataSourcesOf,
   formatDataDirectories,
   formatDataSources,
+  hasReleaseFailed,
   isDataDirectory,
   isWithinDirectory,
   listedDataDirectories,
@@ -25,7 +26,6 @@ import {
   type ServiceSpec,
   type Volume,
 } from '@skep/model';
-import { hasReleaseFailed } from '@skep/orchestrator';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
 import type { ReadTx } from '@skep/store';
 

@@ -1,7 +1,7 @@
 import { SwarmError, errorMessage, isDeepEqual, isSwarmError } from '@skep/kernel';
 import type { Secret, Service } from '@skep/model';
 import { DEFAULT_VAULT_INTERVAL_MS, type VaultCheck } from '@skep/model/vault';
-import { findProject } from '@skep/orchestrator/control/projects';
+import { findProject } from '@skep/orchestrator/control/find-project';
 import {
   dueFollowers,
   storeVaultValue,

@@ -10,7 +10,7 @@ import { projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import { usersOfSecret } from '../../routes/basic-auth-users.ts';
 import { invalidField } from '../env.ts';
-import { findProject } from '../projects.ts';
+import { findProject } from '../find-project.ts';
 import { changeStackGit } from '../stacks/stack-git.ts';
 import { removalOf } from './plan-previews.ts';
 import { assertSeed } from './preview-seed.ts';

@@ -6,7 +6,7 @@ import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../../nodes/node-name.ts';
 import { admissionNotes } from '../../quota/notes.ts';
-import { runsOnce } from '../../tasks/good-revision.ts';
+import { runsOnce } from '../../tasks/revisions.ts';
 import { isNodeReachable } from '../../tasks/slot.ts';
 import { transfersOf } from '../../volumes/transfer-groups.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';

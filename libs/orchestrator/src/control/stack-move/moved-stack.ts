@@ -27,8 +27,8 @@ import {
 } from '@skep/model';
 import { projectOf, projectState, type ReadTx } from '@skep/store';
 
-import { runsOnce } from '../../tasks/good-revision.ts';
 import { imageDigestOf } from '../../tasks/image-digests.ts';
+import { runsOnce } from '../../tasks/revisions.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
 import { originalNameOf, type PayloadKind } from '../payload-versions.ts';
 import { expandsToQualifiedName, nameInProject } from '../project-names.ts';

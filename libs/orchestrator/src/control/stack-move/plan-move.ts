@@ -7,7 +7,7 @@ import { isAlive, isNodeReachable } from '../../tasks/slot.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
 import { containersOn } from '../attachment.ts';
 import { invalidField } from '../env.ts';
-import { requireProject } from '../projects.ts';
+import { requireProject } from '../find-project.ts';
 import { belongsTo } from '../stack-restore/saved-stack.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';
 import { movedData, type MovedData } from './moved-data.ts';

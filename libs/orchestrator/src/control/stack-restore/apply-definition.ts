@@ -99,7 +99,7 @@ export function applyService(
     updateStatus: undefined,
     previousSpec: undefined,
     previousSpecVersion: undefined,
-    isPreviousUnserved: undefined,
+    revisions: undefined,
     lastGood: undefined,
     priorGood: undefined,
   });

@@ -10,8 +10,8 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { runsOnce } from '../../tasks/good-revision.ts';
 import { imageDigestOf } from '../../tasks/image-digests.ts';
+import { runsOnce } from '../../tasks/revisions.ts';
 import { originalNameOf, originalSpecOf, type PayloadKind } from '../payload-versions.ts';
 import { objectIdsOf } from '../retained-objects.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';

@@ -16,7 +16,7 @@ import { volumeSourcesOf } from '../../volumes/needed-volumes.ts';
 import { precondition, repinned } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { invalidField, type ControlEnv } from '../env.ts';
-import { findProject } from '../projects.ts';
+import { findProject } from '../find-project.ts';
 import { quarantineMessage } from '../quarantined-service.ts';
 import { assertNoStackOperation } from '../stacks/stack-hold.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';

@@ -12,8 +12,15 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { fallbackOf, following, isHeldJob, withRunRevision } from '../../tasks/good-revision.ts';
-import { runStateOf } from '../../tasks/skipped-run.ts';
+import {
+  afterRelease,
+  afterVerdict,
+  fallbackOf,
+  isHeldJob,
+  withRunRevision,
+  type RevisionFields,
+} from '../../tasks/revisions.ts';
+import { runStateOf } from '../../tasks/run-state.ts';
 import type { UpdateOrigin } from '../update-origin.ts';
 import { releaseStateOf } from './stack-releases.ts';
 
@@ -32,7 +39,7 @@ export function heldJobFields(
   job: Service,
   next: GoodRevision,
   origin: UpdateOrigin | undefined,
-): Pick<Service, 'lastGood'> {
+): RevisionFields {
   const stack = job.schedule && stackOf(tx, job);
   const isHeld =
     origin === 'stack-deploy'
@@ -42,15 +49,18 @@ export function heldJobFields(
     return {};
   }
   const { spec, specVersion } = withRunRevision(job);
-  const lastGood = following({ spec, specVersion }, next);
-  return lastGood?.specVersion === next.specVersion ? {} : { lastGood };
+  return next.specVersion === job.specVersion
+    ? { lastGood: job.lastGood }
+    : afterRelease({ ...job, lastGood: { spec, specVersion } }, next);
 }
 
 /** Makes the current revision of a held job its good one, if the release of its stack is good. Returns the job. */
 export function promoteJob(tx: WriteTx, job: Service): Service {
   const stack = isHeldJob(job) ? stackOf(tx, job) : undefined;
   return stack !== undefined && releaseStateOf(tx, stack) === 'good'
-    ? tx.patch('service', job.id, { lastGood: undefined }, { when: { specVersion: job.specVersion } })
+    ? tx.patch('service', job.id, afterVerdict(job, { state: 'good' }), {
+        when: { specVersion: job.specVersion },
+      })
     : job;
 }
 
@@ -72,7 +82,7 @@ export function releaseObstacleOf(tx: ReadTx, job: Service): string | undefined 
 
 /** Returns a service with the revision that serves: the last good one during an update, or after a failed migration. */
 export function withLiveRevision(tx: ReadTx, service: Service): Service {
-  const hasFailedRun = mayRunOnce(service) && runStateOf(tx, service) === 'failed';
+  const hasFailedRun = mayRunOnce(service) && runStateOf(service, tx.tasksByService(service.id)) === 'failed';
   return fallbackOf(service) ?? { ...service, ...(hasFailedRun ? rollbackTarget(service) : {}) };
 }
 

@@ -1,7 +1,7 @@
+import { STACK_LABEL } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { STACK_LABEL } from '@skep/model';
-
+import { afterVerdict } from '../../tasks/revisions.ts';
 import { TestStore, aSpec } from '../../testing/test-store.ts';
 import { volumeNeeds } from '../../volumes/needed-volumes.ts';
 import { removeNetwork } from '../network.ts';
@@ -48,8 +48,8 @@ test('later deploys prune nothing that the last good revision needs', () => {
 
 test('a user cannot remove what the last good revision needs after a failure', () => {
   const store = afterReleases();
-  const updateStatus = { state: 'paused', startedAtMs: 0, message: '' } as const;
-  store.run((tx) => tx.patch('service', tx.byName('service', 'web')!.id, { updateStatus }));
+  const web = store.view.byName('service', 'web')!;
+  store.run((tx) => tx.patch('service', web.id, afterVerdict(web, { state: 'failed' })));
   expect(store.errorOf((tx) => removePayload(tx, 'secret', 'v1'))).toContain('service web');
   expect(store.errorOf((tx) => removePayload(tx, 'config', 'v1'))).toContain('last good revision');
   expect(store.errorOf((tx) => removeNetwork(tx, 'v1'))).toContain('last good revision');

@@ -9,7 +9,7 @@ import {
 } from '@skep/model';
 import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
-import { isHeldJob } from '../../tasks/good-revision.ts';
+import { isHeldJob } from '../../tasks/revisions.ts';
 import { removeNetwork } from '../network.ts';
 import { liveTasksUsing, originalNameOf } from '../payload-versions.ts';
 import { removePayload } from '../payload.ts';

@@ -2,6 +2,7 @@ import { defined, isDeepEqual } from '@skep/kernel';
 import {
   FILE_DIGEST_LABEL,
   currentReleaseOf,
+  hasReleaseFailed,
   isRollbackRollout,
   type Deployment,
   type GoodStackRevision,
@@ -18,8 +19,8 @@ import type { ReadTx } from '@skep/store';
 import { quotaOfName } from '../../quota/project-nodes.ts';
 import { NO_USAGE, UsageMeter, limitsUsage, maxUsage } from '../../quota/usage.ts';
 import { autoscalePolicyOf } from '../../tasks/autoscale-policy.ts';
-import { hasReleaseFailed, runsOnce } from '../../tasks/good-revision.ts';
 import { imageDigestOf } from '../../tasks/image-digests.ts';
+import { runsOnce } from '../../tasks/revisions.ts';
 import { volumeSourcesOf } from '../../volumes/needed-volumes.ts';
 import { deploymentOfRevision, failedDeploymentOf } from '../deployments/find.ts';
 import { objectIdsOf } from '../retained-objects.ts';

@@ -15,10 +15,11 @@ import type { WriteTx } from '@skep/store';
 import { withDefaultLimits } from '../../quota/default-limits.ts';
 import { declareRestrictions, inheritRestrictions, keepRestrictions } from '../../routes/restrictions.ts';
 import { withAutoscaledReplicas } from '../../tasks/autoscale-policy.ts';
-import { fallbackOf, runsOnce } from '../../tasks/good-revision.ts';
 import { restoreImageDigest } from '../../tasks/image-digests.ts';
+import { fallbackOf, runsOnce } from '../../tasks/revisions.ts';
+import { isMigration, runStateOf, waitsForCompletion } from '../../tasks/run-state.ts';
 import { withTargetReplicas } from '../../tasks/sidecars.ts';
-import { isMigration, runStateOf, skipRun, waitsForCompletion } from '../../tasks/skipped-run.ts';
+import { skipRun } from '../../tasks/skipped-run.ts';
 import { followedVersion } from '../../tasks/version-range.ts';
 import { deferredDefaultsOf } from '../deferred-defaults.ts';
 import type { ControlEnv } from '../env.ts';
@@ -107,7 +108,10 @@ function rollBack(
   ) {
     restoreImageDigest(tx, service(), served.digest);
   }
-  if (isOneShot && (change.op !== 'none' || runStateOf(tx, service()) === 'failed')) {
+  if (
+    isOneShot &&
+    (change.op !== 'none' || runStateOf(service(), tx.tasksByService(service().id)) === 'failed')
+  ) {
     skipRun(tx, service());
   }
   return change;
@@ -208,7 +212,9 @@ function changeService(
   const resolved =
     target === existing.spec ? target : resolveServiceSpec(tx, target, existing.id, isRollback);
   const hasFailedMigration =
-    existing.jobIteration !== undefined && runStateOf(tx, existing) === 'failed' && isMigration(tx, existing);
+    existing.jobIteration !== undefined &&
+    runStateOf(existing, tx.tasksByService(existing.id)) === 'failed' &&
+    isMigration(tx, existing);
   if (
     isRetryable(existing) ||
     hasFailedMigration ||

@@ -25,7 +25,6 @@ import {
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { isCopyLost, nodeNames } from '../../volumes/wait-reasons.ts';
 import type { ControlEnv } from '../env.ts';
-import { updateNode } from '../node.ts';
 import { notFound, resolveNode } from '../resolve.ts';
 import { resolveTarget } from './target-node.ts';
 import { copiesOnNode } from './volume.ts';
@@ -222,7 +221,7 @@ export function moveNodeVolumes(tx: WriteTx, input: MoveNodeVolumesInput, env: C
     throw precondition(`${nodeTitle(tx, node.id)} was not drained, and nothing was moved: ${reasons}`);
   }
   if (input.drain === true && copies.length === 0) {
-    updateNode(tx, { node: node.id, spec: { ...node.spec, availability: 'drain' } });
+    tx.update('node', { ...node, changedFrom: node.version, spec: { ...node.spec, availability: 'drain' } });
   }
   return started;
 }

@@ -15,8 +15,7 @@ import { enterPhase } from '../../volumes/transfer-steps.ts';
 import { movedCopies } from '../../volumes/transfer-switch.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { describeProblem, isCopyLost, nodeNames } from '../../volumes/wait-reasons.ts';
-import { requireCluster } from '../cluster.ts';
-import { resolveNode, resolveService } from '../resolve.ts';
+import { requireCluster, resolveNode, resolveService } from '../resolve.ts';
 import { resolveTarget } from './target-node.ts';
 
 /** Returns the copies on the referenced node, which may be a removed node or several nodes with the same name. */

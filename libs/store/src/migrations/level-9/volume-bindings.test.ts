@@ -35,7 +35,9 @@ function bindingsOf(tasks: OldTask[], volume: object[] = [], mount: object = DAT
   });
   const before = store.view().list('task');
   migrate(store);
-  expect(store.view().list('task')).toEqual(before);
+  expect(store.view().list('task')).toMatchObject(
+    before.map(({ id, desiredState, status }) => ({ id, desiredState, status })),
+  );
   return store
     .view()
     .list('volume')

@@ -1,9 +1,9 @@
 import { encodeCbor } from '@skep/kernel';
 import { isLostTask, type Node, type Service, type Task } from '@skep/model';
 import { passesReadiness } from '@skep/model/readiness-check';
+import { taskRoleOf } from '@skep/model/staged-update';
 import { forPreviousAgent, isPreviousRelease, type AssignmentChange } from '@skep/wire';
 
-import { taskRoleOf } from '@skep/model/staged-update';
 import { hostnamesOf } from './task-hostnames.ts';
 import { endpointTrafficOf } from './task-traffic.ts';
 import { networkIdsOfService, toWireEndpoint, toWireService } from './wire-objects.ts';
@@ -121,7 +121,7 @@ function endpointOf(
   }
   const isLost = isLostTask(task) && task.status.state === 'running' && passesReadiness(task);
   // The agent decides whether a lost task keeps its names.
-  const aliases = hostnamesOf(isLost ? { ...task, desiredState: 'running' } : task, networkId, node);
+  const aliases = hostnamesOf(isLost ? { ...task, lostAtMs: undefined } : task, networkId, node);
   const traffic = endpointTrafficOf(task, service, networkId);
   const value = {
     ...endpoint,

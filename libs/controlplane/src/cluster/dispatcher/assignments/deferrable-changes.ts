@@ -17,7 +17,11 @@ export function isDeferrable(tx: Pick<ReadTx, 'get'>, event: StoreEvent): boolea
     return false;
   }
   const { old: before, new: after } = event;
-  if (isReadyTask(before) || before.lostAtMs !== undefined || !haveSameHostPorts(before, after)) {
+  if (
+    isReadyTask(before) ||
+    (before.lostAtMs ?? after?.lostAtMs) !== undefined ||
+    !haveSameHostPorts(before, after)
+  ) {
     return false;
   }
   if (after === undefined || !isLive(after)) {

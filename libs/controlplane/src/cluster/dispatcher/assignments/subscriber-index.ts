@@ -224,6 +224,8 @@ const ASSIGNED_FIELDS = [
   'startAfterMs',
   'networks',
   'awaitedSidecars',
+  'lostAtMs',
+  'proof',
 ] as const;
 
 /** Whether a task change can alter any assignment. Most changes are status reports, which cannot. */

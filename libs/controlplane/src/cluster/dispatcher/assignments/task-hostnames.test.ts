@@ -1,6 +1,5 @@
-import { expect, test } from 'vitest';
-
 import type { ContainerSpec, Node, Service, Task } from '@skep/model';
+import { expect, test } from 'vitest';
 
 import { ChangeCache } from './change-cache.ts';
 import { toWireService } from './wire-objects.ts';
@@ -56,6 +55,6 @@ test('a service is sent with peer discovery', () => {
 
 test('the names of a lost task are sent', () => {
   const status = { state: 'running', atMs: 0, message: '' } as const;
-  const task = taskWith({ hostname: 'db' }, { desiredState: 'shutdown', lostAtMs: 1, status });
+  const task = taskWith({ hostname: 'db' }, { lostAtMs: 1, status });
   expect(aliasesOf(task)).toEqual(['db']);
 });

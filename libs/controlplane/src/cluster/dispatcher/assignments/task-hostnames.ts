@@ -1,12 +1,5 @@
 import { isSwarmError } from '@skep/kernel';
-import {
-  compareTaskStates,
-  expandTemplate,
-  slotOrNodeOf,
-  taskNameOf,
-  type Node,
-  type Task,
-} from '@skep/model';
+import { isActiveTask, expandTemplate, slotOrNodeOf, taskNameOf, type Node, type Task } from '@skep/model';
 
 /** The host name of a container without a configured one is this many digits of its id. */
 const SHORT_ID_LENGTH = 12;
@@ -23,7 +16,7 @@ export function defaultHostnameOf({ spec, status }: Task): string | undefined {
  */
 export function hostnamesOf(task: Task, networkId: string, node: Node | undefined): string[] {
   const isJoined = task.spec.networks?.some(({ target }) => target === networkId) === true;
-  if (!isJoined || task.oneOff !== undefined || compareTaskStates(task.desiredState, 'running') > 0) {
+  if (!isJoined || task.oneOff !== undefined || !isActiveTask(task)) {
     return [];
   }
   const hostname = defaultHostnameOf(task) ?? expandHostname(task, node);

@@ -1,6 +1,5 @@
-import { expect, test } from 'vitest';
-
 import { type Service, type ServiceSpec, type Task } from '@skep/model';
+import { expect, test } from 'vitest';
 
 import { aCluster } from '../../loops/testing/mini-cluster.ts';
 import { SampleState } from '../testing/sample-state.ts';
@@ -82,7 +81,7 @@ test('an agent receives the fields for port readiness', () => {
 });
 
 const RUNNING = { state: 'running', atMs: 0, message: '' } as const;
-const LOST = { desiredState: 'shutdown', lostAtMs: 1 } as const;
+const LOST = { lostAtMs: 1 } as const;
 
 test.each<[string, Partial<Task>, string[]]>([
   ['is ready', { status: { ...RUNNING, readiness: 'ready' } }, ['isServing']],

@@ -1,5 +1,6 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
+  isLostTask,
   isRollbackRollout,
   hasImplicitPort,
   routesOf,
@@ -10,13 +11,13 @@ import {
 } from '@skep/model';
 import { PORT_READINESS_LABEL, exposedPortOf, isAwaitingPort } from '@skep/model/port-readiness';
 import { passesReadiness } from '@skep/model/readiness-check';
+import { sleepAfterMsOf } from '@skep/model/sleep';
+import { taskRoleOf } from '@skep/model/staged-update';
+import { updateStrategyOf } from '@skep/model/update-strategy';
 import { portTargetOf, routeTargetOf, servedRoutesOf, tcpPortsOf, trafficSpecOf } from '@skep/orchestrator';
 import type { ReadTx, StoreEvent } from '@skep/store';
 import { targetKeyOf, type PortCheck, type WireEndpoint, type WireTarget } from '@skep/wire';
 
-import { sleepAfterMsOf } from '@skep/model/sleep';
-import { taskRoleOf } from '@skep/model/staged-update';
-import { updateStrategyOf } from '@skep/model/update-strategy';
 import { EVERYWHERE, ROUTED, ingressPortsOf, isLive, reachOf } from './wire-objects.ts';
 
 /** Whether a task belongs to a release that has not proved itself. A rollback restores one that has. */
@@ -101,7 +102,7 @@ export function endpointTrafficOf(
 ): Pick<WireEndpoint, 'targets' | 'isAwaitingPort'> | undefined {
   const isIngress = task.spec.networks?.every(({ target }) => target !== networkId) ?? true;
   const targets = isIngress && service !== undefined ? targetsOf(task, service) : undefined;
-  return isAwaitingPort(task) && passesReadiness(task) && task.desiredState === 'running'
+  return isAwaitingPort(task) && passesReadiness(task) && task.desiredState === 'running' && !isLostTask(task)
     ? defined({ targets, isAwaitingPort: true })
     : targets && { targets };
 }

@@ -6,7 +6,9 @@ import {
   evenPortsOf,
   hasPeerDiscovery,
   isIpv6Pool,
+  NODE_DOWN_REASON,
   isLostTask,
+  isServingTask,
   isTerminalState,
   originServiceIdOf,
   liveSpecs,
@@ -188,18 +190,28 @@ export function toWireTask(stored: WireTask, service: Service | undefined): Wire
   return { ...task, serviceId: originServiceIdOf(task), spec: { ...task.spec, container: ended } };
 }
 
-/** A lost task gets the desired state `ready`, with which an agent neither stops nor starts a container. */
+/**
+ * A lost task gets the desired state `ready`, with which an agent neither stops nor starts a container. A request for a proof
+ * marks the status as stale, to which an agent responds with a report.
+ */
 function withoutManagerFields(stored: WireTask): WireTask {
   const {
     loop: _loop,
     expectedPorts: _expectedPorts,
-    generation: _generation,
-    replaces: _replaces,
+    attempt: _attempt,
+    cause: _cause,
+    isChallenger: _isChallenger,
+    proof,
     isInterrupted: _isInterrupted,
     lostAtMs: _lostAtMs,
     ...task
   } = stored;
-  return isLostTask(stored) ? { ...task, desiredState: 'ready' } : task;
+  if (isLostTask(stored)) {
+    return { ...task, desiredState: 'ready' };
+  }
+  return proof === 'requested' && isServingTask(stored)
+    ? { ...task, status: { ...task.status, reason: { code: NODE_DOWN_REASON } } }
+    : task;
 }
 
 export function endpointId(taskId: string, networkId: string): string {

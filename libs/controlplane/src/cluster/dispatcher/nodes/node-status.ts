@@ -1,5 +1,5 @@
 import type { TaskStatus } from '@skep/model';
-import { recordFoundData, recordImageDigest } from '@skep/orchestrator';
+import { recordFoundData, recordImageDigest, recordReport } from '@skep/orchestrator';
 import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -47,7 +47,7 @@ export function applyReports(tx: WriteTx, reports: readonly PendingReport[]): vo
       if (task?.nodeId !== nodeId) {
         continue;
       }
-      tx.setTaskStatus(taskId, truncateStatus(status));
+      recordReport(tx, taskId, truncateStatus(status));
       if (status.localData !== undefined) {
         recordFoundData(tx, task);
       }

@@ -3,21 +3,23 @@ import { hash } from 'node:crypto';
 import { defined } from '@skep/kernel';
 import {
   DEFAULT_CLUSTER_SETTINGS,
+  SESSION_LEVEL,
+  SESSION_LEVEL_LABEL,
   compareTaskStates,
   defaultClusterSpec,
+  isActiveTask,
   isLostTask,
   isStatusStale,
   isTerminalState,
+  type Cluster,
   type Node,
   type NodeSpec,
   type ServiceSpec,
   type Task,
   type TaskState,
-  type Cluster,
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
   type TaskStatus,
 } from '@skep/model';
+import { recordReport } from '@skep/orchestrator';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import {
   encodeEntry,
@@ -44,6 +46,9 @@ export interface ImageBehaviour {
   readonly err?: string;
 }
 
+/** More passes without any progress of the clock are an endless loop. */
+const PASSES_AT_ONCE_MAX = 2000;
+
 interface Options extends Pick<ControlLoopPorts, 'createMax'> {
   /** A store that already has a cluster object. */
   readonly store?: Store;
@@ -68,6 +73,7 @@ export class MiniCluster extends MemoryState {
   readonly #busy = new Set<string>();
   /** The images and the silent nodes at the last applied entry. */
   #environment = '';
+  #passes = { atMs: 0, count: 0 };
 
   constructor(seed = 1, { store, nowMs, ...limits }: Options = {}) {
     super(seed, store);
@@ -89,6 +95,10 @@ export class MiniCluster extends MemoryState {
 
   #commit(fn: (tx: WriteTx) => void, onDone: (isOk: boolean) => void): void {
     const entries = toEntries(this.store.plan(fn, this), this).map(encodeEntry);
+    this.#passes = { atMs: this.nowMs, count: this.#passes.atMs === this.nowMs ? this.#passes.count + 1 : 1 };
+    if (this.#passes.count > PASSES_AT_ONCE_MAX) {
+      throw new Error(`the control loops do not come to rest:\n${this.describe()}`);
+    }
     if (entries.length > 0 && this.passesToReject > 0) {
       this.passesToReject -= 1;
       this.after(this.commitMs, () => onDone(false));
@@ -170,6 +180,7 @@ export class MiniCluster extends MemoryState {
 
   /** Schedules the fake agent's next step for a task, if there is one. */
   #stepTask(task: Task | undefined): void {
+    this.#answerProof(task);
     if (task?.nodeId === undefined || this.#busy.has(task.id) || this.silent.has(task.nodeId)) {
       return;
     }
@@ -190,9 +201,22 @@ export class MiniCluster extends MemoryState {
         return;
       }
       const status = { state: next.state, message: next.state, ...details, atMs: this.nowMs };
-      this.run((tx) => tx.setTaskStatus(task.id, status));
+      this.run((tx) => recordReport(tx, task.id, status));
       // An outdated report causes no event.
       this.#stepTask(this.view.get('task', task.id));
+    });
+  }
+
+  /** Reports a running task again, also while its exit is scheduled. */
+  #answerProof(task: Task | undefined): void {
+    if (task?.proof !== 'requested' || task.status.state !== 'running') {
+      return;
+    }
+    this.after(0, () => {
+      const { status = task.status } = this.view.get('task', task.id) ?? {};
+      if (!this.silent.has(task.nodeId ?? '')) {
+        this.run((tx) => recordReport(tx, task.id, status));
+      }
     });
   }
 
@@ -223,7 +247,7 @@ export class MiniCluster extends MemoryState {
   tasks(serviceId: string): Task[] {
     return this.view
       .tasksByService(serviceId)
-      .filter((task) => compareTaskStates(task.desiredState, 'running') <= 0)
+      .filter(isActiveTask)
       .sort((a, b) => a.slot - b.slot || (a.id < b.id ? -1 : 1));
   }
 

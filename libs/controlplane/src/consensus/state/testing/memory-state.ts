@@ -36,12 +36,15 @@ export class MemoryState implements Timers {
   /** In the order in which they fire. */
   #timers: Timer[] = [];
 
+  #lastMs = 0;
+  #stepsBackMs = 0;
+
   constructor(seed = 1, store: Store = new Store()) {
     const prng = new Prng(seed);
     this.store = store;
     this.newId = () => newObjectId((count) => new Uint8Array(count).map(() => prng.nextInt(256)));
     this.ports = {
-      clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
+      clock: { nowMs: () => this.nowMs, monotonicMs: () => this.#monotonicMs() },
       timers: this,
       log,
       newId: this.newId,
@@ -134,5 +137,12 @@ export class MemoryState implements Timers {
     this.nowMs = Math.max(this.nowMs, timer.atMs);
     timer.run();
     return true;
+  }
+
+  /** Follows the wall clock, except when a test sets that back. */
+  #monotonicMs(): number {
+    this.#stepsBackMs += Math.max(0, this.#lastMs - this.nowMs);
+    this.#lastMs = this.nowMs;
+    return this.nowMs + this.#stepsBackMs;
   }
 }

@@ -1,3 +1,4 @@
+import { memoizeByObject } from '@skep/kernel';
 import { effectiveUpdateConfig, type Service } from '@skep/model';
 import { updateOrderOf } from '@skep/model/update-order';
 
@@ -9,7 +10,7 @@ export function isRollback(service: Service): boolean {
 }
 
 /** Returns the effective update or rollback config. Forces `stop-first` if two tasks must not overlap. */
-export function rolloutPolicy(service: Service): RolloutPolicy {
+export const rolloutPolicy: (service: Service) => RolloutPolicy = memoizeByObject((service: Service) => {
   const phase = isRollback(service) ? 'rollback' : 'update';
   return { ...effectiveUpdateConfig(service.spec[phase]), order: updateOrderOf(service, phase) };
-}
+});
