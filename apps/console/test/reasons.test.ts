@@ -1,7 +1,5 @@
-import { describe, expect, test } from 'vitest';
-
 import type { ServiceSpec } from '@skep/model';
-import { updateService } from '@skep/orchestrator/control/service';
+import { updateService } from '@skep/orchestrator/features/services/service';
 import {
   describeEvent,
   explainReason,
@@ -11,6 +9,7 @@ import {
   taskReason,
 } from '@skep/reasons';
 import { en } from '@skep/reasons/en';
+import { describe, expect, test } from 'vitest';
 
 import { World } from './fake-manager/world.ts';
 

@@ -1,10 +1,9 @@
-import { describe, expect, test } from 'vitest';
-
 import type { UpdateConfig } from '@skep/model';
-import { setRegistryCredentials } from '@skep/orchestrator/control/credentials';
-import { pauseRollout } from '@skep/orchestrator/control/rollout';
-import { updateService } from '@skep/orchestrator/control/service';
+import { setRegistryCredentials } from '@skep/orchestrator/features/images/credentials';
+import { pauseRollout } from '@skep/orchestrator/features/rollouts/rollout';
+import { updateService } from '@skep/orchestrator/features/services/service';
 import { taskFacts } from '@skep/reasons';
+import { describe, expect, test } from 'vitest';
 
 import type { RolloutReport } from '../features/service/rollout/rollout-report.ts';
 import { rolloutReport } from '../features/service/rollout/rollout-report.ts';

@@ -54,7 +54,8 @@ test.each(['autoscale-labels', 'route-labels', 'domain-name'])(
   '@skep/model/%s does not load zod',
   async (name) => {
     const { metafile } = await build({
-      entryPoints: [join(ROOT, `../../libs/model/src/${name}.ts`)],
+      entryPoints: [`@skep/model/${name}`],
+      absWorkingDir: ROOT,
       bundle: true,
       write: false,
       metafile: true,

@@ -1,7 +1,6 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
-
 import type { Client } from '@skep/contract';
-import { applyAutoscale } from '@skep/orchestrator/control/autoscale';
+import { applyAutoscale } from '@skep/orchestrator/features/autoscale/autoscale';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';

@@ -1,5 +1,5 @@
 import { MANAGER_LEVEL } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import { expect, onTestFinished, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';

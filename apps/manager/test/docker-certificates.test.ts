@@ -2,12 +2,11 @@ import { X509Certificate, generateKeyPairSync, hash } from 'node:crypto';
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-
 import { DOCKER_GATE_PATHS, type BodyOf, type Client } from '@skep/contract';
 import { sendRequest } from '@skep/io/http';
 import type { Role } from '@skep/model';
-import { createApiToken } from '@skep/orchestrator/control/access';
+import { createApiToken } from '@skep/orchestrator/admin/access/access';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
 import { sha256Of } from '../src/access/credential.ts';
 import { FakeCluster } from './fake-cluster.ts';

@@ -33,8 +33,8 @@ import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, newObjectId } from '@skep/kernel';
 import { DEFAULT_CLUSTER_SETTINGS, defaultClusterSpec, type AuditHead, type HistoryEntry } from '@skep/model';
 import type { SetReport } from '@skep/orchestrator';
-import { createCluster } from '@skep/orchestrator/control/cluster';
-import { updateNode } from '@skep/orchestrator/control/node';
+import { createCluster } from '@skep/orchestrator/admin/cluster/cluster';
+import { updateNode } from '@skep/orchestrator/admin/nodes/node';
 import {
   Store,
   encodeEntry,
@@ -45,8 +45,8 @@ import {
   type WatchOptions,
   type WriteTx,
 } from '@skep/store';
-
 import { filterRetainedTasks, type RetainedLogsFilter } from '@skep/wire';
+
 import { MANAGER_REPORT_PATH } from '../src/health/manager-reports.ts';
 import { historyCipherOf } from '../src/history/cluster-cipher.ts';
 import type { HistoryCipher } from '../src/history/history-cipher.ts';

@@ -2,8 +2,8 @@ import type { Client } from '@skep/contract';
 import { MockProvider } from '@skep/controlplane/testing';
 import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Node } from '@skep/model';
 import type { MemberState } from '@skep/model/floating-ip';
-import { recordMemberState } from '@skep/orchestrator/control/floating-ip';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
+import { recordMemberState } from '@skep/orchestrator/features/floating-ip/floating-ip';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';

@@ -1,12 +1,11 @@
 import { generateKeyPairSync } from 'node:crypto';
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
-
 import { SwarmError } from '@skep/kernel';
 import { imagesOf } from '@skep/model';
 import { imageDigestOf, withTagDigests } from '@skep/orchestrator';
-import { credentialsFor } from '@skep/orchestrator/control/credentials';
-import { deferredDefaultsOf } from '@skep/orchestrator/control/deferred-defaults';
+import { credentialsFor } from '@skep/orchestrator/features/images/credentials';
+import { deferredDefaultsOf } from '@skep/orchestrator/features/services/deferred-defaults';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { FakeStream } from './fake-stream.ts';
 import { ProjectFixture } from './project-fixture.ts';

@@ -1,9 +1,8 @@
-import { testSize } from '@skep/kernel/testing';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-
 import { SwarmError } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
 import type { Service } from '@skep/model';
-import { rollbackService } from '@skep/orchestrator/control/service';
+import { rollbackService } from '@skep/orchestrator/features/services/service';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';

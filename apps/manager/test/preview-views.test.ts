@@ -1,9 +1,8 @@
-import { expect, test } from 'vitest';
-
 import { MiniCluster } from '@skep/controlplane/mini-cluster';
 import { STACK_LABEL, type Preview } from '@skep/model';
-import { createService } from '@skep/orchestrator/control/service';
+import { createService } from '@skep/orchestrator/features/services/service';
 import type { ReadTx } from '@skep/store';
+import { expect, test } from 'vitest';
 
 import { toPreviewView } from '../src/views/preview-views.ts';
 

@@ -1,7 +1,6 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
-
 import { MANAGER_LEVEL } from '@skep/model';
-import { deferredDefaultsOf } from '@skep/orchestrator/control/deferred-defaults';
+import { deferredDefaultsOf } from '@skep/orchestrator/features/services/deferred-defaults';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';

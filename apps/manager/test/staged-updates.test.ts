@@ -1,9 +1,8 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
-
 import type { Client } from '@skep/contract';
 import type { Service } from '@skep/model';
-import { putToSleep } from '@skep/orchestrator/control/sleep';
-import { applyStageDecision } from '@skep/orchestrator/control/staged-update';
+import { applyStageDecision } from '@skep/orchestrator/features/canary/staged-update';
+import { putToSleep } from '@skep/orchestrator/features/sleep/sleep';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';

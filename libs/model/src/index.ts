@@ -1,5 +1,5 @@
-export { Attachment } from './attachment.ts';
-export { AutoscaleDecision, AutoscaleMetricStatus, AutoscaleStatus } from './autoscale.ts';
+export { Attachment } from './networks/attachment.ts';
+export { AutoscaleDecision, AutoscaleMetricStatus, AutoscaleStatus } from './services/autoscale.ts';
 export {
   BackupBucket,
   BackupFolder,
@@ -20,10 +20,10 @@ export {
   SavedImage,
   SavedVolume,
   type SkippedVolume,
-} from './backup.ts';
-export { formatBackupDestination } from './backup-origin.ts';
-export { BIND_PROPAGATIONS, isBindPropagation, type BindPropagation } from './bind-propagation.ts';
-export { BIND_RECURSIVE, bindRecursion } from './bind-recursive.ts';
+} from './stacks/backup.ts';
+export { formatBackupDestination } from './stacks/backup-origin.ts';
+export { BIND_PROPAGATIONS, isBindPropagation, type BindPropagation } from './containers/bind-propagation.ts';
+export { BIND_RECURSIVE, bindRecursion } from './containers/bind-recursive.ts';
 export {
   CERTIFICATE_BYTES_MAX,
   Certificate,
@@ -32,7 +32,7 @@ export {
   type CertificateFailure,
   type ChallengeRecord,
   CERTIFICATE_BACKDATE_MS,
-} from './certificate.ts';
+} from './routes/certificate.ts';
 export {
   CERTIFICATE_CONFIG_ID,
   CertificateSettings,
@@ -41,8 +41,8 @@ export {
   Rfc2136Server,
   type CertificateConfig,
   type DnsProvider,
-} from './certificate-config.ts';
-export { certificateChooser, certificateSwitchTimeOf } from './certificate-choice.ts';
+} from './routes/certificate-config.ts';
+export { certificateChooser, certificateSwitchTimeOf } from './routes/certificate-choice.ts';
 export {
   formatDomain,
   hostMatches,
@@ -52,7 +52,7 @@ export {
   parseDomain,
   parseHostName,
   type Domain,
-} from './domain-name.ts';
+} from './base/domain-name.ts';
 export {
   CONSOLE_ROUTE_ID,
   GATED_PROXY_SETTINGS,
@@ -61,7 +61,7 @@ export {
   isProxyNode,
   proxySettingsOf,
   urlOf,
-} from './proxy-settings.ts';
+} from './cluster/proxy-settings.ts';
 export {
   Route,
   claimedDomainsOf,
@@ -73,7 +73,7 @@ export {
   terminatesTls,
   ServedRoute,
   type DomainHandover,
-} from './route.ts';
+} from './routes/route.ts';
 export {
   DOMAIN_LABEL,
   isMiddlewareLabel,
@@ -85,12 +85,12 @@ export {
   routeLabelOf,
   hasAccessList,
   routesOf,
-} from './route-labels.ts';
-export { RATE_PERIODS } from './route-basics.ts';
-export { nonHttpProtocolOf } from './non-http-ports.ts';
-export { authServicesOf, domainClaimsOf, type DomainClaim, type RouteOwner } from './route-table.ts';
-export { Cluster, ClusterSpec } from './cluster.ts';
-export { DEFAULT_CLUSTER_SETTINGS } from './cluster-defaults.ts';
+} from './services/route-labels.ts';
+export { RATE_PERIODS } from './routes/route-basics.ts';
+export { nonHttpProtocolOf } from './routes/non-http-ports.ts';
+export { authServicesOf, domainClaimsOf, type DomainClaim, type RouteOwner } from './cluster/route-table.ts';
+export { Cluster, ClusterSpec } from './cluster/cluster.ts';
+export { DEFAULT_CLUSTER_SETTINGS } from './cluster/cluster-defaults.ts';
 export {
   MANAGER_LEVEL,
   MANAGER_LEVEL_MIN,
@@ -98,8 +98,8 @@ export {
   SESSION_LEVEL,
   SESSION_LEVEL_MIN,
   sessionLevelOf,
-} from './levels.ts';
-export { Config, ConfigSpec, CONFIG_BYTES_MAX } from './config.ts';
+} from './nodes/levels.ts';
+export { Config, ConfigSpec, CONFIG_BYTES_MAX } from './containers/config.ts';
 export {
   attributeOf,
   constraintSubject,
@@ -109,8 +109,8 @@ export {
   parseConstraints,
   type Constraint,
   type ConstraintSubject,
-} from './constraint.ts';
-export { ContainerHook, ContainerHooks, PreStartStep } from './container-hooks.ts';
+} from './nodes/constraint.ts';
+export { ContainerHook, ContainerHooks, PreStartStep } from './containers/container-hooks.ts';
 export {
   TmpfsOption,
   hasCustomConfinement,
@@ -123,9 +123,14 @@ export {
   Healthcheck,
   Mount,
   SecretReference,
-} from './container-spec.ts';
-export { ContainerTuning, DiskLimit } from './container-tuning.ts';
-export { CRASH_LOOP_COUNT_FAILED, CRASH_LOOP_COUNT_MIN, crashLoopOf, recordExit } from './crash-loop.ts';
+} from './containers/container-spec.ts';
+export { ContainerTuning, DiskLimit } from './containers/container-tuning.ts';
+export {
+  CRASH_LOOP_COUNT_FAILED,
+  CRASH_LOOP_COUNT_MIN,
+  crashLoopOf,
+  recordExit,
+} from './tasks/crash-loop.ts';
 export {
   DEFAULT_BACKUP_RETENTION,
   DEFAULT_ADDRESS_POOLS,
@@ -143,7 +148,7 @@ export {
   effectiveRestartPolicy,
   effectiveStopGraceNs,
   effectiveUpdateConfig,
-} from './defaults.ts';
+} from './cluster/defaults.ts';
 export {
   Deployment,
   DeploymentChange,
@@ -154,7 +159,7 @@ export {
   ServiceProgress,
   UserAction,
   type PendingService,
-} from './deployment.ts';
+} from './stacks/deployment.ts';
 export {
   AUDIT_DESTINATIONS_MAX,
   AuditCursor,
@@ -162,7 +167,7 @@ export {
   AuditSettings,
   expiredBeforeMsOf,
   type AuditPosition,
-} from './audit-settings.ts';
+} from './audit/audit-settings.ts';
 export {
   Actor,
   AuditChange,
@@ -174,7 +179,7 @@ export {
   HistoryRecord,
   UnixPeer,
   type AuditHead,
-} from './history.ts';
+} from './audit/history.ts';
 export {
   MailDestination,
   NotificationChannel,
@@ -187,21 +192,27 @@ export {
   WebhookFormat,
   WebhookDestination,
   notificationFilterShape,
-} from './notification.ts';
-export { GOOGLE_ISSUER, SsoGroup, SsoOptions, SsoSettings, SsoStatus } from './sso.ts';
-export { SsoAccount } from './sso-account.ts';
-export { Heartbeat, HeartbeatStatus } from './heartbeat.ts';
-export { SILENCES_MAX, Silence, SilenceMatcher, activeSilences, formatSilenceMatcher } from './silence.ts';
-export { nextCount, toCounter64 } from './counter.ts';
-export { Int64, Labels, ObjectMeta, Uint64, objectMetaShape } from './meta.ts';
-export { DeviceAccess, GpuRequest, HostAccess } from './host-access.ts';
-export { staticAddressProblem } from './static-address.ts';
-export { addressesOverlap, isLoopback, specificAddress } from './host-address.ts';
-export { HostPermission, type HostRequirement } from './host-requirement.ts';
-export { DEFAULT_CAPABILITY_NAMES } from './host-privileges.ts';
-export { PLAIN_LIMITS } from './limit-messages.ts';
-export { isHostVolume } from './host-paths.ts';
-export { addedHostRequirements, hostRequirementsOf } from './host-permissions.ts';
+} from './audit/notification.ts';
+export { GOOGLE_ISSUER, SsoGroup, SsoOptions, SsoSettings, SsoStatus } from './access/sso.ts';
+export { SsoAccount } from './access/sso-account.ts';
+export { Heartbeat, HeartbeatStatus } from './cluster/heartbeat.ts';
+export {
+  SILENCES_MAX,
+  Silence,
+  SilenceMatcher,
+  activeSilences,
+  formatSilenceMatcher,
+} from './audit/silence.ts';
+export { nextCount, toCounter64 } from './base/counter.ts';
+export { Int64, Labels, ObjectMeta, Uint64, objectMetaShape } from './base/meta.ts';
+export { DeviceAccess, GpuRequest, HostAccess } from './containers/host-access.ts';
+export { staticAddressProblem } from './networks/static-address.ts';
+export { addressesOverlap, isLoopback, specificAddress } from './base/host-address.ts';
+export { HostPermission, type HostRequirement } from './base/host-requirement.ts';
+export { DEFAULT_CAPABILITY_NAMES } from './containers/host-privileges.ts';
+export { PLAIN_LIMITS } from './base/limit-messages.ts';
+export { isHostVolume } from './access/host-paths.ts';
+export { addedHostRequirements, hostRequirementsOf } from './access/host-permissions.ts';
 export {
   CredentialHelper,
   Login,
@@ -211,14 +222,14 @@ export {
   RepositoryPrefix,
   imageRepositoryOf,
   registryName,
-} from './registry-credentials.ts';
+} from './base/registry-credentials.ts';
 export {
   BRIDGE_OPTION,
   bridgeOptionProblem,
   overlayOptionProblem,
   parseBooleanOption,
-} from './bridge-options.ts';
-export { evenPortsOf, unpublishedMeshPort } from './mesh-spread.ts';
+} from './containers/bridge-options.ts';
+export { evenPortsOf, unpublishedMeshPort } from './services/mesh-spread.ts';
 export {
   BuildQuota,
   LOCAL_IMAGES,
@@ -226,9 +237,17 @@ export {
   QuotaUsage,
   QuotaViolation,
   type QuotaResource,
-} from './quota.ts';
-export { ObjectName, PayloadName } from './name.ts';
-export { CustomRole, Project, RoleBinding, Share, SharedKind, BindingKind, type SopsKey } from './project.ts';
+} from './access/quota.ts';
+export { ObjectName, PayloadName } from './base/name.ts';
+export {
+  CustomRole,
+  Project,
+  RoleBinding,
+  Share,
+  SharedKind,
+  BindingKind,
+  type SopsKey,
+} from './access/project.ts';
 export {
   ALL_PROJECTS,
   DEFAULT_PROJECT,
@@ -236,7 +255,7 @@ export {
   projectPrefix,
   qualifiedName,
   shortName,
-} from './project-names.ts';
+} from './base/project-names.ts';
 export {
   hasRegistryHost,
   imageIdPrefixOf,
@@ -245,7 +264,7 @@ export {
   mapImages,
   qualifiedImage,
   type ImageScope,
-} from './project-images.ts';
+} from './sources/project-images.ts';
 export {
   DEFAULT_NETWORK_KEY_INTERVAL_MS,
   ENCRYPTED_OPTION,
@@ -257,7 +276,7 @@ export {
   isEncryptedNetwork,
   isWireGuardKey,
   wireGuardIdentityOf,
-} from './network-encryption.ts';
+} from './cluster/network-encryption.ts';
 export {
   IpamConfig,
   Network,
@@ -265,7 +284,7 @@ export {
   VXLAN_OPTION,
   isNetworkMode,
   isPredefinedNetwork,
-} from './network.ts';
+} from './networks/network.ts';
 export {
   HOST_NETWORKS_LABEL,
   IMAGE_PORT_LABEL,
@@ -278,8 +297,13 @@ export {
   NodeSpec,
   NodeState,
   NodeStatus,
-} from './node.ts';
-export { isRemoteLogDriver, logAddressOf, type LogAddress, type RemoteLogDriver } from './log-address.ts';
+} from './nodes/node.ts';
+export {
+  isRemoteLogDriver,
+  logAddressOf,
+  type LogAddress,
+  type RemoteLogDriver,
+} from './containers/log-address.ts';
 export {
   LOG_DRIVER_NAMES,
   compileLogPattern,
@@ -288,9 +312,14 @@ export {
   isLogReadable,
   logDriverProblem,
   syslogFacilityOf,
-} from './log-drivers.ts';
-export { DATA_PATH_CONDITIONS, NodeCondition, ObservedCondition, conditionOf } from './node-condition.ts';
-export { GenericResource, MEMORY_BYTES_MIN, ResourceRequirements } from './resources.ts';
+} from './containers/log-drivers.ts';
+export {
+  DATA_PATH_CONDITIONS,
+  NodeCondition,
+  ObservedCondition,
+  conditionOf,
+} from './nodes/node-condition.ts';
+export { GenericResource, MEMORY_BYTES_MIN, ResourceRequirements } from './containers/resources.ts';
 export {
   IMAGE_ACTION_LABEL,
   IMAGE_RANGE_LABEL,
@@ -300,8 +329,13 @@ export {
   ServiceWebhook,
   pinnedDigestOf,
   taggedNameOf,
-} from './redeploy.ts';
-export { MANUAL_SCHEDULE, SCHEDULE_LABELS, isAheadOfClock, runsInProgress } from './schedule-labels.ts';
+} from './sources/redeploy.ts';
+export {
+  MANUAL_SCHEDULE,
+  SCHEDULE_LABELS,
+  isAheadOfClock,
+  runsInProgress,
+} from './services/schedule-labels.ts';
 export {
   JobRun,
   JobRunRecord,
@@ -309,8 +343,8 @@ export {
   ScheduleSettings,
   ScheduleState,
   splitCronZone,
-} from './schedule.ts';
-export { Secret, SecretSpec, SECRET_BYTES_MAX } from './secret.ts';
+} from './services/schedule.ts';
+export { Secret, SecretSpec, SECRET_BYTES_MAX } from './containers/secret.ts';
 export {
   DependencyWait,
   EndpointSpec,
@@ -332,7 +366,7 @@ export {
   UpdateConfig,
   UpdateState,
   UpdateStatus,
-} from './service.ts';
+} from './services/service.ts';
 export {
   isRunSkipped,
   isSuspended,
@@ -351,18 +385,28 @@ export {
   revisionOf,
   retainedRevisions,
   rollbackTarget,
-} from './service-revisions.ts';
-export { isLostTask, shownDesiredState } from './lost-task.ts';
-export { Stack, StackReleaseState, StackSnapshot, currentReleaseOf } from './stack.ts';
-export type { GoodStackRevision, StackRelease, StackReleases } from './stack.ts';
-export { GitCommit, StackGit, StackGitBuild, StackGitOwner } from './stack-git.ts';
-export { START_AFTER_LABEL, formatStartAfter, startAfterOf, type StartAfter } from './start-order.ts';
-export { stopSettingsOf, withStopSettings } from './stop-settings.ts';
-export { OneOffOptions, isClientRun, oneOffKindOf, originServiceIdOf } from './one-off.ts';
-export { PreStartAttempt, PreStartRun } from './pre-start-run.ts';
-export { releaseStepsOf, replicaStepsOf, stepContainerOf, withoutReleaseSteps } from './pre-start-step.ts';
-export { slotOrNodeOf, taskNameOf } from './task-name.ts';
-export { expandTemplate, payloadTemplate, type TemplateContext } from './task-template.ts';
+} from './services/service-revisions.ts';
+export { isLostTask, shownDesiredState } from './tasks/lost-task.ts';
+export { Stack, StackReleaseState, StackSnapshot, currentReleaseOf } from './stacks/stack.ts';
+export type { GoodStackRevision, StackRelease, StackReleases } from './stacks/stack.ts';
+export { GitCommit, StackGit, StackGitBuild, StackGitOwner } from './sources/stack-git.ts';
+export {
+  START_AFTER_LABEL,
+  formatStartAfter,
+  startAfterOf,
+  type StartAfter,
+} from './services/start-order.ts';
+export { stopSettingsOf, withStopSettings } from './containers/stop-settings.ts';
+export { OneOffOptions, isClientRun, oneOffKindOf, originServiceIdOf } from './tasks/one-off.ts';
+export { PreStartAttempt, PreStartRun } from './services/pre-start-run.ts';
+export {
+  releaseStepsOf,
+  replicaStepsOf,
+  stepContainerOf,
+  withoutReleaseSteps,
+} from './containers/pre-start-step.ts';
+export { slotOrNodeOf, taskNameOf } from './tasks/task-name.ts';
+export { expandTemplate, payloadTemplate, type TemplateContext } from './base/task-template.ts';
 export {
   TASK_STATE_ORDER,
   TaskState,
@@ -373,14 +417,14 @@ export {
   isActiveTask,
   isStatusStale,
   isTerminalState,
-} from './task-state.ts';
+} from './services/task-state.ts';
 export {
   StackTemplate,
   StackTemplateParameter,
   TEMPLATE_REPOSITORIES_MAX,
   TemplateRepository,
-} from './template-repository.ts';
-export { ContainerStatus, CrashLoop, NetworkAttachment, Task, TaskReason, TaskStatus } from './task.ts';
+} from './sources/template-repository.ts';
+export { ContainerStatus, CrashLoop, NetworkAttachment, Task, TaskReason, TaskStatus } from './tasks/task.ts';
 export {
   PackageDigest,
   UPGRADE_LABEL,
@@ -391,7 +435,7 @@ export {
   UpgradePackage,
   UpgradeReport,
   isSameVersion,
-} from './upgrade.ts';
+} from './cluster/upgrade.ts';
 export {
   ApiToken,
   LOGIN_TOKEN_PREFIX,
@@ -401,10 +445,10 @@ export {
   UserName,
   UserRole,
   isLoginToken,
-} from './user.ts';
-export { canonicalSpec, canonicalTaskSpec, isSameSpec } from './canonical-spec.ts';
-export { advanceLineage, commitLineage, markLineage, newLineage } from './copy-lineage.ts';
-export { compareVersions, generationOf, mergeClocks, newestData } from './data-versions.ts';
+} from './access/user.ts';
+export { canonicalSpec, canonicalTaskSpec, isSameSpec } from './services/canonical-spec.ts';
+export { advanceLineage, commitLineage, markLineage, newLineage } from './volumes/copy-lineage.ts';
+export { compareVersions, generationOf, mergeClocks, newestData } from './volumes/data-versions.ts';
 export {
   CopyLineage,
   CopyMark,
@@ -423,7 +467,7 @@ export {
   isRenaming,
   isTransferActive,
   volumeIdOf,
-} from './volume.ts';
+} from './volumes/volume.ts';
 export {
   SetTransfer,
   Standby,
@@ -431,7 +475,7 @@ export {
   VolumeSet,
   VolumeSetId,
   VolumeSetProblem,
-} from './volume-set.ts';
+} from './volumes/volume-set.ts';
 export {
   DATA_DIRECTORIES_LABEL,
   DATA_SOURCES_LABEL,
@@ -445,8 +489,8 @@ export {
   listedDataDirectories,
   normalizeHostPath,
   type DataSource,
-} from './data-directories.ts';
-export { volumeClaimsOf, volumeOptionsDigest, type VolumeClaim } from './volume-claims.ts';
+} from './volumes/data-directories.ts';
+export { volumeClaimsOf, volumeOptionsDigest, type VolumeClaim } from './services/volume-claims.ts';
 export {
   CONCURRENT_WRITES_LABEL,
   DISPOSABLE_LABEL,
@@ -458,47 +502,64 @@ export {
   isNetworkFileSystem,
   isPluginDriver,
   volumeDriverProblem,
-} from './volume-storage.ts';
+} from './services/volume-storage.ts';
 export {
   DEFAULT_LOG_DRIVER,
   LogSettings,
   describeLogRetention,
   effectiveLogDriver,
   logSettingsOf,
-} from './log-settings.ts';
-export { AlertThresholds } from './alert-thresholds.ts';
-export { FILE_DIGEST_LABEL, ORIGINAL_NAME_LABEL, STACK_IMAGE_LABEL, STACK_LABEL } from './stack-label.ts';
-export { MASKED_PATHS, READONLY_PATHS } from './protected-paths.ts';
-export { BUILD_TIMEOUT_MS, BuildOptions, BuildRecord, BuildTimeoutMs, type BuiltImage } from './build.ts';
-export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel, runsOncePerSlot } from './at-most-once.ts';
+} from './cluster/log-settings.ts';
+export { AlertThresholds } from './audit/alert-thresholds.ts';
+export {
+  FILE_DIGEST_LABEL,
+  ORIGINAL_NAME_LABEL,
+  STACK_IMAGE_LABEL,
+  STACK_LABEL,
+} from './base/stack-label.ts';
+export { MASKED_PATHS, READONLY_PATHS } from './containers/protected-paths.ts';
+export {
+  BUILD_TIMEOUT_MS,
+  BuildOptions,
+  BuildRecord,
+  BuildTimeoutMs,
+  type BuiltImage,
+} from './sources/build.ts';
+export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel, runsOncePerSlot } from './services/at-most-once.ts';
 export {
   FAILOVER_LABEL,
   LEASE_EXPIRED_ERROR,
   LEASE_MS,
   hasAutomaticFailover,
   hasLeaseExpired,
-} from './task-lease.ts';
-export { FailoverOverrides, FailoverSettings, failoverSettingsOf } from './failover.ts';
-export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './peer-discovery.ts';
-export { rebalanceChoiceOf } from './rebalance-label.ts';
-export { isAnonymousVolumeName } from './anonymous-volume.ts';
-export { IPV6_DISABLED_LABEL, IPV6_MTU_MIN, dualStackOf, isIpv6Pool, type DualStack } from './dual-stack.ts';
-export { CaRotation, CaRotationResult, ClusterCa, ExternalCaUrls } from './cluster-ca.ts';
-export { PORT_RANGE_FORMAT, coversPort, parsePortRange, type PortRange } from './port-range.ts';
-export { DOCKER_TLS_PORT, DockerListener, dockerPortOf } from './docker-listener.ts';
-export { parseEndpointOptions } from './endpoint-options.ts';
-export { StackMove } from './stack-move.ts';
-export { StackDefinition, StackRestore, StackRestorePhase } from './stack-restore.ts';
+} from './services/task-lease.ts';
+export { FailoverOverrides, FailoverSettings, failoverSettingsOf } from './cluster/failover.ts';
+export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './services/peer-discovery.ts';
+export { rebalanceChoiceOf } from './services/rebalance-label.ts';
+export { isAnonymousVolumeName } from './volumes/anonymous-volume.ts';
+export {
+  IPV6_DISABLED_LABEL,
+  IPV6_MTU_MIN,
+  dualStackOf,
+  isIpv6Pool,
+  type DualStack,
+} from './networks/dual-stack.ts';
+export { CaRotation, CaRotationResult, ClusterCa, ExternalCaUrls } from './nodes/cluster-ca.ts';
+export { PORT_RANGE_FORMAT, coversPort, parsePortRange, type PortRange } from './base/port-range.ts';
+export { DOCKER_TLS_PORT, DockerListener, dockerPortOf } from './cluster/docker-listener.ts';
+export { parseEndpointOptions } from './networks/endpoint-options.ts';
+export { StackMove } from './stacks/stack-move.ts';
+export { StackDefinition, StackRestore, StackRestorePhase } from './stacks/stack-restore.ts';
 export {
   FindingSeverity,
   ManagerReport,
   type ControllerFailure,
   SubjectKind,
   type Subject,
-} from './finding.ts';
-export { isSidecar, parseSidecarNetwork, sidecarNetwork, sidecarTargetOf } from './sidecar.ts';
+} from './audit/finding.ts';
+export { isSidecar, parseSidecarNetwork, sidecarNetwork, sidecarTargetOf } from './services/sidecar.ts';
 export { isTimeZone } from './settings/value-types.ts';
-export { Preview, PreviewHead, PreviewState, type PreviewHealth } from './preview.ts';
-export { ForgeKind, ForgeRepository, PREVIEW_DEFAULTS, PreviewOptions } from './preview-settings.ts';
-export { PreviewSettings } from './stack-git.ts';
-export { ProjectName, RoleName } from './slug-names.ts';
+export { Preview, PreviewHead, PreviewState, type PreviewHealth } from './sources/preview.ts';
+export { ForgeKind, ForgeRepository, PREVIEW_DEFAULTS, PreviewOptions } from './sources/preview-settings.ts';
+export { PreviewSettings } from './sources/stack-git.ts';
+export { ProjectName, RoleName } from './base/slug-names.ts';

@@ -3,13 +3,13 @@ export {
   allocateService,
   allocateTask,
   recordAllocationError,
-} from './allocator/allocate.ts';
-export { reconcileIngressSubnets } from './allocator/ingress-subnets.ts';
-export { assertOutsideOverlays, unknownHostAddresses } from './allocator/host-ranges.ts';
-export { AddressAllocator } from './allocator/ipam.ts';
-export { evaluateAutoscale, type AutoscaleEvaluation } from './autoscale/evaluate.ts';
-export type { AutoscaleSamples } from './autoscale/observe.ts';
-export type { AutoscaleHistory } from './autoscale/stabilize.ts';
+} from './placement/allocator/allocate.ts';
+export { reconcileIngressSubnets } from './placement/allocator/ingress-subnets.ts';
+export { assertOutsideOverlays, unknownHostAddresses } from './placement/allocator/host-ranges.ts';
+export { AddressAllocator } from './placement/allocator/ipam.ts';
+export { evaluateAutoscale, type AutoscaleEvaluation } from './features/autoscale/evaluate.ts';
+export type { AutoscaleSamples } from './features/autoscale/observe.ts';
+export type { AutoscaleHistory } from './features/autoscale/stabilize.ts';
 export {
   hookFailure,
   isGoodBackup,
@@ -22,10 +22,15 @@ export {
   withCheckResult,
   type BackupDamage,
   type BackupResult,
-} from './backups/health.ts';
-export { backupNamePrefix, backupTimeOf, isOwnBackup, newBackupName } from './backups/names.ts';
-export { lastCopiesIn, planRetention, type RetentionInput, type RetentionPlan } from './backups/retention.ts';
-export { backupProblems } from './backups/problems.ts';
+} from './features/backups/health.ts';
+export { backupNamePrefix, backupTimeOf, isOwnBackup, newBackupName } from './features/backups/names.ts';
+export {
+  lastCopiesIn,
+  planRetention,
+  type RetentionInput,
+  type RetentionPlan,
+} from './features/backups/retention.ts';
+export { backupProblems } from './features/backups/problems.ts';
 export {
   activeSchedules,
   destinationsOf,
@@ -33,7 +38,7 @@ export {
   isSameScope,
   stackExists,
   type BackupScope,
-} from './backups/schedules.ts';
+} from './features/backups/schedules.ts';
 export {
   backupNamesIn,
   backupStatusOf,
@@ -44,11 +49,11 @@ export {
   type DestinationContents,
   type StoredImageCopy,
   type StoredVolumeCopy,
-} from './backups/status.ts';
-export { writingRevision } from './backups/writing-revision.ts';
-export { dueBackup, newestBackupsFirst, nextBackupTime } from './backups/timing.ts';
-export { certificateConfigOf, patchCertificateConfig } from './certificates/config.ts';
-export { certificateIdOf, certificateUsage } from './certificates/demand.ts';
+} from './features/backups/status.ts';
+export { writingRevision } from './features/backups/writing-revision.ts';
+export { dueBackup, newestBackupsFirst, nextBackupTime } from './features/backups/timing.ts';
+export { certificateConfigOf, patchCertificateConfig } from './features/certificates/config.ts';
+export { certificateIdOf, certificateUsage } from './features/certificates/demand.ts';
 export {
   afterFailure,
   afterIssuance,
@@ -56,79 +61,84 @@ export {
   shouldOrderUnchecked,
   type AttemptFailure,
   type ChallengeType,
-} from './certificates/outcome.ts';
+} from './features/certificates/outcome.ts';
 export {
   applyCertificateChanges,
   planCertificates,
   type CertificateChange,
   type CertificatePlan,
-} from './certificates/plan.ts';
-export { preflightFailure, unsupportedHostFailure, type Probe } from './certificates/preflight.ts';
-export { heldPreviewOrders } from './certificates/preview-orders.ts';
-export { afterRenewalPoll, type RenewalInfo } from './certificates/renewal-info.ts';
-export { certificateStatusOf, usedCertificates } from './certificates/status.ts';
-export { forecastTasks } from './forecast/forecast.ts';
+} from './features/certificates/plan.ts';
+export { preflightFailure, unsupportedHostFailure, type Probe } from './features/certificates/preflight.ts';
+export { heldPreviewOrders } from './features/certificates/preview-orders.ts';
+export { afterRenewalPoll, type RenewalInfo } from './features/certificates/renewal-info.ts';
+export { certificateStatusOf, usedCertificates } from './features/certificates/status.ts';
+export { forecastTasks } from './features/forecast/forecast.ts';
 
-export { nodeTitle } from './nodes/node-name.ts';
+export { nodeTitle } from './core/tasks/node-name.ts';
 export {
   outcomeOf,
   planOneOff,
   stopMessageOf,
   type OneOffClient,
   type OneOffStep,
-} from './one-off/plan-one-off.ts';
-export { runPreStart } from './pre-start/run-pre-start.ts';
-export { preStartTasksOf, serviceNameOfGroup, stepGroupOf } from './pre-start/step-tasks.ts';
-export { superviseSteps } from './pre-start/supervise-steps.ts';
-export { fitsOf, hasLocalData } from './placement/fit.ts';
-export { groupTasks, scheduleTasks } from './placement/schedule-tasks.ts';
-export { ACCESS_ENTRIES_MAX } from './routes/access-entries.ts';
-export { usersOfSecret } from './routes/basic-auth-users.ts';
-export { routeOwnersOf, type StoredRouteOwner } from './routes/route-owners.ts';
-export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
-export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';
-export { advanceMoves } from './rebalance/advance.ts';
-export { serviceStayReason } from './rebalance/movable.ts';
+} from './features/one-off/plan-one-off.ts';
+export { runPreStart } from './features/pre-start/run-pre-start.ts';
+export { preStartTasksOf, serviceNameOfGroup, stepGroupOf } from './features/pre-start/step-tasks.ts';
+export { superviseSteps } from './features/pre-start/supervise-steps.ts';
+export { fitsOf, hasLocalData } from './storage/placing/fit.ts';
+export { groupTasks, scheduleTasks } from './storage/placing/schedule-tasks.ts';
+export { ACCESS_ENTRIES_MAX } from './features/routes/access-entries.ts';
+export { usersOfSecret } from './features/routes/basic-auth-users.ts';
+export { routeOwnersOf, type StoredRouteOwner } from './features/routes/route-owners.ts';
+export { ORPHAN_AFTER_MS } from './core/reaper/plan-reap.ts';
+export { reapService, reapTasks, removeServiceIfEmpty } from './core/reaper/reap-service.ts';
+export { advanceMoves } from './features/rebalance/advance.ts';
+export { serviceStayReason } from './features/rebalance/movable.ts';
 export {
   automaticInputKey,
   blockingFailures,
   planAutomatic,
   rebalanceStateOf,
   recentStarts,
-} from './rebalance/automatic.ts';
-export { applyTaskPlan } from './reconciler/apply-task-plan.ts';
+} from './features/rebalance/automatic.ts';
+export { applyTaskPlan } from './core/slots/apply-task-plan.ts';
 export {
   continueScaleUp,
   addedReplicas,
   settledStateOf,
   reconcileSlots,
   type SettledService,
-} from './reconciler/reconcile-incremental.ts';
-export { reconcileService } from './reconciler/reconcile-service.ts';
-export { hasRunningDependents } from './reconciler/reconcile-stopped.ts';
-export { recordWait, blockingDependency, dependencyHold, startedTaskOf } from './reconciler/start-order.ts';
+} from './core/rollout/reconcile-incremental.ts';
+export { reconcileService } from './features/services/reconcile-service.ts';
+export { hasRunningDependents } from './features/dependencies/reconcile-stopped.ts';
+export {
+  recordWait,
+  blockingDependency,
+  dependencyHold,
+  startedTaskOf,
+} from './features/dependencies/start-order.ts';
 export {
   ROLLOUT,
   SERVICE,
   type PendingScaleUp,
   type ReconcileInput,
   type TaskPlan,
-} from './reconciler/task-plan.ts';
-export { runSchedule } from './schedules/run-schedule.ts';
-export { scheduleSettingsOf } from './schedules/settings.ts';
-export { specChange } from './tasks/spec-change.ts';
-export { demandOf } from './scheduler/demand.ts';
-export { NodeSet } from './scheduler/node-set.ts';
-export { recordReport } from './tasks/proof.ts';
-export { isMigration } from './tasks/run-state.ts';
-export { isActive, isNodeReachable, isRetired } from './tasks/slot.ts';
-export { isOnCrowdedNode } from './tasks/node-limit.ts';
-export { isTaskCurrent } from './tasks/spec-change.ts';
-export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
-export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';
-export { restoreBindings } from './volumes/restore-bindings.ts';
-export { recordFoundData, syncFoundData } from './volumes/found-data.ts';
-export { evictionOf, heldNodeOf } from './volumes/holds.ts';
+} from './core/slots/task-plan.ts';
+export { runSchedule } from './features/schedules/run-schedule.ts';
+export { scheduleSettingsOf } from './core/cron/schedule-settings.ts';
+export { specChange } from './core/tasks/spec-change.ts';
+export { demandOf } from './placement/scheduler/demand.ts';
+export { NodeSet } from './placement/scheduler/node-set.ts';
+export { recordReport } from './core/tasks/proof.ts';
+export { isMigration } from './core/revisions/run-state.ts';
+export { isActive, isNodeReachable, isRetired } from './core/tasks/slot.ts';
+export { isOnCrowdedNode } from './core/tasks/node-limit.ts';
+export { isTaskCurrent } from './core/tasks/spec-change.ts';
+export { advanceUpgrade, orderFor, packageOf } from './admin/upgrades/advance.ts';
+export { observeCluster, type UpgradeLeaderState } from './admin/upgrades/observe-cluster.ts';
+export { restoreBindings } from './storage/copies/restore-bindings.ts';
+export { recordFoundData, syncFoundData } from './storage/copies/found-data.ts';
+export { evictionOf, heldNodeOf } from './storage/copies/holds.ts';
 export {
   RESERVATION_MS,
   applyInventories,
@@ -137,7 +147,7 @@ export {
   isRecovered,
   unsearchedDirectories,
   type Inventory,
-} from './volumes/inventory.ts';
+} from './storage/bindings/inventory.ts';
 export {
   boundVolumes,
   isOnlyCopy,
@@ -145,27 +155,27 @@ export {
   removalRisk,
   volumeNeeds,
   type VolumeNeed,
-} from './volumes/needed-volumes.ts';
+} from './storage/bindings/needed-volumes.ts';
 export {
   assertNotInTransfer,
   lastNodeName,
   overlappingTransfer,
   repinWarnings,
   servicesOfTransfer,
-} from './volumes/transfer-plan.ts';
+} from './storage/copies/transfer-plan.ts';
 export {
   enterPhase,
   expiredTransfers,
   nextTransferStep,
   stepAfterFailure,
   type TransferStep,
-} from './volumes/transfer-steps.ts';
-export { VolumeIndex, isFailoverEnabled } from './volumes/volume-index.ts';
-export { explainProblem, copyNodeState, isCopyLost } from './volumes/wait-reasons.ts';
-export { isOverlay } from './allocator/ipam.ts';
-export { volumeWarnings } from './volumes/warnings.ts';
-export { hasFutureTimes, repairFutureTimes } from './clock/repair-times.ts';
-export { planLostTasks } from './failover/lost-tasks.ts';
+} from './storage/transfers/transfer-steps.ts';
+export { VolumeIndex, isFailoverEnabled } from './storage/copies/volume-index.ts';
+export { explainProblem, copyNodeState, isCopyLost } from './storage/copies/wait-reasons.ts';
+export { isOverlay } from './placement/allocator/ipam.ts';
+export { volumeWarnings } from './storage/warnings/warnings.ts';
+export { hasFutureTimes, repairFutureTimes } from './admin/cluster/repair-times.ts';
+export { planLostTasks } from './core/failover/lost-tasks.ts';
 export {
   failoverStageOf,
   planFailover,
@@ -173,40 +183,40 @@ export {
   type FailoverPlan,
   type FailoverStage,
   type Hold,
-} from './failover/plan-failover.ts';
-export { startGate } from './failover/start-gates.ts';
+} from './core/failover/plan-failover.ts';
+export { startGate } from './core/failover/start-gates.ts';
 export {
   digestSettingsOf,
   imageDigestOf,
   imageOfTask,
   recordImageDigest,
   withTagDigests,
-} from './tasks/image-digests.ts';
-export { DEFAULT_DEADLINE_MS, defaultDeadlineMs, ownDeadlineMs } from './tasks/update-deadline.ts';
-export { syncDefaultOrder } from './routes/default-order.ts';
-export { handoverWakeAtMs, settleHandover } from './routes/domain-handover.ts';
-export { recordExpectedPorts, tcpPortsOf } from './routes/expected-ports.ts';
-export { domainRanksOf, servedRoutesOf } from './routes/served-routes.ts';
-export { portTargetOf, routeTargetOf, trafficSpecOf } from './routes/task-targets.ts';
-export { goodStackRevisions } from './tasks/good-stack-revisions.ts';
-export { newestBackupsOf, recordedBackups, type BackedUpVolume } from './volumes/copy-backups.ts';
-export { UNIDENTIFIED_DATA, faultOf, problemOf } from './volumes/copy-problems.ts';
-export { dueMarkOf } from './volumes/marks.ts';
-export { restoreWarnings } from './volumes/restore-warnings.ts';
-export { followData } from './volumes/succession.ts';
+} from './features/images/image-digests.ts';
+export { DEFAULT_DEADLINE_MS, defaultDeadlineMs, ownDeadlineMs } from './core/tasks/update-deadline.ts';
+export { syncDefaultOrder } from './features/routes/default-order.ts';
+export { handoverWakeAtMs, settleHandover } from './features/routes/domain-handover.ts';
+export { recordExpectedPorts, tcpPortsOf } from './features/routes/expected-ports.ts';
+export { domainRanksOf, servedRoutesOf } from './features/routes/served-routes.ts';
+export { portTargetOf, routeTargetOf, trafficSpecOf } from './features/routes/task-targets.ts';
+export { goodStackRevisions } from './core/revisions/good-stack-revisions.ts';
+export { newestBackupsOf, recordedBackups, type BackedUpVolume } from './storage/copies/copy-backups.ts';
+export { UNIDENTIFIED_DATA, faultOf, problemOf } from './storage/copies/copy-problems.ts';
+export { dueMarkOf } from './storage/copies/marks.ts';
+export { restoreWarnings } from './storage/transfers/restore-warnings.ts';
+export { followData } from './storage/bindings/succession.ts';
 export {
   followTargets,
   sidecarEvictionOf,
   syncAwaitedSidecars,
   syncSidecarFields,
   targetTasksOf,
-} from './reconciler/sidecar-targets.ts';
-export { targetServiceOf } from './tasks/sidecars.ts';
-export { quotaNodesOf } from './quota/headroom.ts';
-export { needsIsolation } from './nodes/needs-isolation.ts';
-export { transfersOf } from './volumes/transfer-groups.ts';
-export { decideHook, nextVrrpHolderId } from './floating-ip/holder.ts';
-export { exclusionOf, planMembers, proxyNodesOf, serverIdOf } from './floating-ip/members.ts';
+} from './features/sidecars/sidecar-targets.ts';
+export { targetServiceOf } from './core/tasks/sidecars.ts';
+export { quotaNodesOf } from './placement/quota/headroom.ts';
+export { needsIsolation } from './features/networks/needs-isolation.ts';
+export { transfersOf } from './storage/copies/transfer-groups.ts';
+export { decideHook, nextVrrpHolderId } from './features/floating-ip/holder.ts';
+export { exclusionOf, planMembers, proxyNodesOf, serverIdOf } from './features/floating-ip/members.ts';
 export {
   LEASE_MANAGERS_MIN,
   expireLease,
@@ -216,10 +226,10 @@ export {
   hasUnknownLeases,
   isLeaseHolder,
   setUnknownLeases,
-} from './failover/leases.ts';
-export { planSets, usesVolumeSets } from './replication/plan-sets.ts';
-export { FAILOVER_DELAY_MS } from './replication/promotion.ts';
-export { dueRoles, type RoleAssignment } from './replication/set-roles.ts';
+} from './core/failover/leases.ts';
+export { planSets, usesVolumeSets } from './storage/replication/plan-sets.ts';
+export { FAILOVER_DELAY_MS } from './storage/replication/promotion.ts';
+export { dueRoles, type RoleAssignment } from './storage/replication/set-roles.ts';
 export {
   activeStandbys,
   reportOf,
@@ -228,18 +238,18 @@ export {
   transferOfSet,
   type SetReport,
   type SetReports,
-} from './replication/sets.ts';
+} from './storage/replication/sets.ts';
 export {
   decideSleep,
   reportedUntilMs,
   sleepObstacles,
   type ProxyActivity,
   type SleepDecision,
-} from './sleep/decide-sleep.ts';
-export { sleepGroupsOf, wakeGroup, type SleepGroup } from './sleep/sleep-groups.ts';
-export { advanceStage, type StageDecision, type StageTraffic } from './staged/advance-stage.ts';
-export type { RevisionTraffic } from './staged/canary-analysis.ts';
-export { keptRestrictionWarnings } from './routes/restrictions.ts';
-export { retainedImages } from './tasks/retained-images.ts';
-export { hasMeshPorts } from './tasks/task-ports.ts';
-export { seatedSetsOf } from './staged/task-sets.ts';
+} from './features/sleep/decide-sleep.ts';
+export { sleepGroupsOf, wakeGroup, type SleepGroup } from './features/sleep/sleep-groups.ts';
+export { advanceStage, type StageDecision, type StageTraffic } from './features/canary/advance-stage.ts';
+export type { RevisionTraffic } from './features/canary/canary-analysis.ts';
+export { keptRestrictionWarnings } from './features/routes/restrictions.ts';
+export { retainedImages } from './features/images/retained-images.ts';
+export { hasMeshPorts } from './core/tasks/task-ports.ts';
+export { seatedSetsOf } from './features/canary/task-sets.ts';

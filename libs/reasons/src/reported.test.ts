@@ -91,7 +91,7 @@ function reportsIn(path: string): Report[] {
 
 /** `wait-reasons.ts` builds its codes from a prefix and a name. */
 function volumeWaits(): Report[] {
-  const where = 'libs/orchestrator/src/volumes/wait-reasons.ts';
+  const where = 'libs/orchestrator/src/storage/copies/wait-reasons.ts';
   const names = readFileSync(join(ROOT, where), 'utf8').matchAll(/'(volume[A-Z]\w+)'/g);
   const problems: Readonly<Record<string, string>> = LANGUAGES.en.problems;
   return [...names].map(([, name = '']) => {
@@ -103,7 +103,7 @@ function volumeWaits(): Report[] {
 /** The allocators put their codes into errors, from which `allocate.ts` builds the reason. */
 function allocationWaits(): Report[] {
   return ['allocate', 'vip', 'ports'].flatMap((name) => {
-    const where = `libs/orchestrator/src/allocator/${name}.ts`;
+    const where = `libs/orchestrator/src/placement/allocator/${name}.ts`;
     const codes = readFileSync(join(ROOT, where), 'utf8').match(/sched\.\w+/g) ?? [];
     return codes.map((code) => ({ code, params: code === 'sched.portRange' ? [] : ['net'], where }));
   });

@@ -22,10 +22,8 @@ import {
   type Secret,
   failoverSettingsOf,
 } from '@skep/model';
-import { setJoinTokens, updateCluster } from '@skep/orchestrator/control/cluster';
-import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
-import { removeNode, updateNode } from '@skep/orchestrator/control/node';
-import { createPayload, removePayload, updatePayload } from '@skep/orchestrator/control/payload';
+import { setJoinTokens, updateCluster } from '@skep/orchestrator/admin/cluster/cluster';
+import { removeNode, updateNode } from '@skep/orchestrator/admin/nodes/node';
 import {
   requireCluster,
   resolveNetwork,
@@ -33,13 +31,15 @@ import {
   resolvePayload,
   resolveService,
   resolveTask,
-} from '@skep/orchestrator/control/resolve';
+} from '@skep/orchestrator/core/commands/resolve';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/features/networks/network';
+import { createPayload, removePayload, updatePayload } from '@skep/orchestrator/features/payloads/payload';
 import {
   createService,
   removeService,
   rollbackService,
   updateService,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
 import { countTasks } from '@skep/reasons';
 import { Store, type ReadTx, type WriteTx } from '@skep/store';
 

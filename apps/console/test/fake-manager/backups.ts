@@ -1,4 +1,4 @@
-import { recordBackup, setBackupPlan } from '@skep/orchestrator/control/backup';
+import { recordBackup, setBackupPlan } from '@skep/orchestrator/features/backups/backup';
 
 import type { World } from './world.ts';
 

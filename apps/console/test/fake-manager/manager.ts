@@ -5,8 +5,8 @@ import type { Socket } from 'node:net';
 import type { Client } from '@skep/contract';
 import { encodeCbor } from '@skep/kernel';
 import type { ManagerReport } from '@skep/model';
-import { createSession } from '@skep/orchestrator/control/access';
-import { setSetupLink } from '@skep/orchestrator/control/cluster';
+import { createSession } from '@skep/orchestrator/admin/access/access';
+import { setSetupLink } from '@skep/orchestrator/admin/cluster/cluster';
 
 import { TestApiServer } from '../../../manager/test/test-api-server.ts';
 import { FakeHistory } from './history.ts';

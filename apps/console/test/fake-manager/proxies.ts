@@ -1,5 +1,5 @@
 import type { ControlPlane } from '@skep/controlplane';
-import { putToSleep } from '@skep/orchestrator/control/sleep';
+import { putToSleep } from '@skep/orchestrator/features/sleep/sleep';
 import { LATENCY_BOUNDS_MS, type TrafficCounts } from '@skep/wire';
 
 import type { World } from './world.ts';

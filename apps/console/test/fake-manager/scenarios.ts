@@ -1,6 +1,6 @@
 import type { Client } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
-import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
+import { STACK_LABEL } from '@skep/orchestrator/features/stacks/stack';
 
 import { seedBackups, seedFailedBackups } from './backups.ts';
 import type { World, WorldOptions } from './world.ts';

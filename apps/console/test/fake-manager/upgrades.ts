@@ -2,7 +2,7 @@ import type { PackageStore } from '@skep/controlplane/upgrades';
 import { every } from '@skep/kernel';
 import type { UpgradeOrder, UpgradeReport } from '@skep/model';
 import { advanceUpgrade, orderFor, observeCluster } from '@skep/orchestrator';
-import { replaceUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrade';
+import { replaceUpgrade, latestUpgrade } from '@skep/orchestrator/admin/upgrades/upgrade';
 
 import type { World } from './world.ts';
 

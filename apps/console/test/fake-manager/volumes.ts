@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 
 import { isTransferActive, type ObservedVolume, type VolumeTransfer } from '@skep/model';
 import { applyInventories, enterPhase, nextTransferStep } from '@skep/orchestrator';
-import { recordBackup } from '@skep/orchestrator/control/backup';
+import { recordBackup } from '@skep/orchestrator/features/backups/backup';
 import type { WriteTx } from '@skep/store';
 
 import type { World } from './world.ts';

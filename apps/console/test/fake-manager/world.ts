@@ -14,7 +14,7 @@ import {
   type Service,
   type ServiceSpec,
 } from '@skep/model';
-import { createService } from '@skep/orchestrator/control/service';
+import { createService } from '@skep/orchestrator/features/services/service';
 import type { Kind, ReadTx } from '@skep/store';
 
 import { FakeCluster } from '../../../manager/test/fake-cluster.ts';

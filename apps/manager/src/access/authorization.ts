@@ -2,10 +2,10 @@ import { isProjectPermission, rightThatGives, type Access, type Permission } fro
 import { SwarmError, defined } from '@skep/kernel';
 import { DEFAULT_PROJECT, type HostPermission, type User } from '@skep/model';
 import { isPublicAddress } from '@skep/model/node-addresses';
-import { isSessionExpired } from '@skep/orchestrator/control/access';
-import { isCurrentCertificate } from '@skep/orchestrator/control/docker-listener';
-import { isLoginAwaitingEnrollment, mustEnroll } from '@skep/orchestrator/control/second-factor';
-import { ssoAccessError } from '@skep/orchestrator/control/sso-users';
+import { isSessionExpired } from '@skep/orchestrator/admin/access/access';
+import { isCurrentCertificate } from '@skep/orchestrator/admin/access/docker-listener';
+import { isLoginAwaitingEnrollment, mustEnroll } from '@skep/orchestrator/admin/access/second-factor';
+import { ssoAccessError } from '@skep/orchestrator/admin/access/sso-users';
 import type { ReadTx } from '@skep/store';
 
 import {

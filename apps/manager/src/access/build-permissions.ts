@@ -1,7 +1,7 @@
 import { roleHolds } from '@skep/contract';
 import type { BuildPermissions } from '@skep/controlplane/builds';
 import { DEFAULT_PROJECT, isForeignImage, localImageNameOf, projectPrefix } from '@skep/model';
-import { invalidField } from '@skep/orchestrator/control/env';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
 import { imageScopeOf, projectOf, type ReadTx } from '@skep/store';
 
 import { authorize, grantsOf, hostPermissionsOf } from './authorization.ts';

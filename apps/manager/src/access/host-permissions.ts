@@ -2,7 +2,7 @@ import { listNames, type StackSpecs } from '@skep/compose';
 import { holdsHostRight, type FieldProblem, type Plan } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { HostPermission, addedHostRequirements, type HostRequirement, type Service } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { grantsOf, hostPermissionsOf } from './authorization.ts';

@@ -1,9 +1,9 @@
 import { isProjectPermission, type Access, type Permission, type Scope } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { ALL_PROJECTS, DEFAULT_PROJECT, type Role } from '@skep/model';
-import { findProject } from '@skep/orchestrator/control/find-project';
-import { listProjects } from '@skep/orchestrator/control/projects';
-import { notFound } from '@skep/orchestrator/control/resolve';
+import { listProjects } from '@skep/orchestrator/admin/projects/projects';
+import { findProject } from '@skep/orchestrator/core/commands/find-project';
+import { notFound } from '@skep/orchestrator/core/commands/resolve';
 import { hasProjects, ownershipOf, projectOf, visibleState, type ReadTx, type Visibility } from '@skep/store';
 
 import { cachedGrants, lesserRole, roleIn, type Grants } from './grants.ts';

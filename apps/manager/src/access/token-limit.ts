@@ -7,9 +7,9 @@ import {
 } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 import { DEFAULT_PROJECT, ObjectName, Role, isLoginToken, type ApiToken } from '@skep/model';
-import { invalidField } from '@skep/orchestrator/control/env';
-import { findProject } from '@skep/orchestrator/control/find-project';
-import { nameInProject } from '@skep/orchestrator/control/project-names';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
+import { findProject } from '@skep/orchestrator/core/commands/find-project';
+import { nameInProject } from '@skep/orchestrator/features/references/project-names';
 import type { ReadTx } from '@skep/store';
 
 import { grantsOf } from './authorization.ts';

@@ -1,5 +1,4 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import { deployedImagesOf } from '@skep/compose';
 import type { BuildEvent, BuildView, MissingNode } from '@skep/contract';
 import { getHelperCredentials } from '@skep/controlplane';
@@ -14,8 +13,8 @@ import {
   type BuildOptions,
   type RegistryCredentials,
 } from '@skep/model';
-import { credentialsFor } from '@skep/orchestrator/control/credentials';
-import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
+import { credentialsFor } from '@skep/orchestrator/features/images/credentials';
+import { objectsOfStack } from '@skep/orchestrator/features/stacks/stack';
 import { canSee, canSeeStack, hasProjects, imageScopeOf } from '@skep/store';
 import { tooManyBuilds, type BuildJob } from '@skep/wire';
 

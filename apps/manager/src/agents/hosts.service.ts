@@ -1,11 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { MissingNode } from '@skep/contract';
 import { HostClient, type ControlPlane } from '@skep/controlplane';
 import { coded, detailFields, partsOf, type AuditDetail } from '@skep/controlplane/audit';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import type { Node, RegistryCredentials } from '@skep/model';
-import { credentialsFor } from '@skep/orchestrator/control/credentials';
+import { credentialsFor } from '@skep/orchestrator/features/images/credentials';
 import { completeState, type ReadTx } from '@skep/store';
 import type { HostResponse, HostRequest } from '@skep/wire';
 

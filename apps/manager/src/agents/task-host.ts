@@ -1,6 +1,6 @@
 import { SwarmError, defined } from '@skep/kernel';
 import type { Task } from '@skep/model';
-import { resolveTask } from '@skep/orchestrator/control/resolve';
+import { resolveTask } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 
 import type { AuditNote } from '../audit/audit-log.ts';

@@ -1,12 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 
 import { Inject, Injectable } from '@nestjs/common';
-
 import { CERTIFICATE_SCHEME } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, tryParseJson, type Clock } from '@skep/kernel';
 import { Actor, UnixPeer } from '@skep/model';
-import { requireDockerListener } from '@skep/orchestrator/control/docker-listener';
+import { requireDockerListener } from '@skep/orchestrator/admin/access/docker-listener';
 import type { ReadTx } from '@skep/store';
 import { PEER_HEADER } from '@skep/wire';
 

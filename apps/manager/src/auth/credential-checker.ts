@@ -1,9 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, isSwarmError, type Clock } from '@skep/kernel';
 import type { User } from '@skep/model';
-import { isEnrollmentClosed } from '@skep/orchestrator/control/second-factor';
+import { isEnrollmentClosed } from '@skep/orchestrator/admin/access/second-factor';
 
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';

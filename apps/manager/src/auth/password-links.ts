@@ -1,11 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { PasswordLinkView, RequestOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
-import { setPasswordLink, updateUser } from '@skep/orchestrator/control/access';
+import { setPasswordLink, updateUser } from '@skep/orchestrator/admin/access/access';
 import type { ReadTx } from '@skep/store';
 
 import { isSameSecret, newCredential, sha256Of } from '../access/credential.ts';

@@ -1,5 +1,4 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { RequestOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
@@ -10,8 +9,8 @@ import {
   extendSession,
   removeExpiredSessions,
   removeSession,
-} from '@skep/orchestrator/control/access';
-import { mustEnroll } from '@skep/orchestrator/control/second-factor';
+} from '@skep/orchestrator/admin/access/access';
+import { mustEnroll } from '@skep/orchestrator/admin/access/second-factor';
 
 import { newCredential } from '../access/credential.ts';
 import { actorOf, sessionPrincipal, type Principal } from '../access/principal.ts';

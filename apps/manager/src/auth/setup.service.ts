@@ -3,9 +3,9 @@ import type { RequestOf, SetupTokenView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { Cluster, User } from '@skep/model';
-import { createUser } from '@skep/orchestrator/control/access';
-import { setSetupLink } from '@skep/orchestrator/control/cluster';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { createUser } from '@skep/orchestrator/admin/access/access';
+import { setSetupLink } from '@skep/orchestrator/admin/cluster/cluster';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 
 import { isSameSecret, newCredential, sha256Of } from '../access/credential.ts';
 import { userTarget } from '../audit/targets.ts';

@@ -1,7 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import { newObjectId, type RandomBytes } from '@skep/kernel';
-import type { ControlEnv } from '@skep/orchestrator/control/env';
+import type { ControlEnv } from '@skep/orchestrator/core/commands/env';
 
 import { RANDOM_BYTES } from './tokens.ts';
 

@@ -1,5 +1,5 @@
 import { oneOffKindOf, type Node, type Task } from '@skep/model';
-import { resolveNode } from '@skep/orchestrator/control/resolve';
+import { resolveNode } from '@skep/orchestrator/core/commands/resolve';
 import { slotKeyOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

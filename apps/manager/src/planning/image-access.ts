@@ -12,8 +12,12 @@ import {
   type RegistryCredentials,
   type ServiceSpec,
 } from '@skep/model';
-import { hasImageAccess, recordImageAccess, repositoryOf } from '@skep/orchestrator/control/image-access';
-import { admissionNotes } from '@skep/orchestrator/control/quota';
+import { admissionNotes } from '@skep/orchestrator/admin/projects/quota';
+import {
+  hasImageAccess,
+  recordImageAccess,
+  repositoryOf,
+} from '@skep/orchestrator/features/services/image-access';
 import { hasProjects, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import { isAccessDenied, type RegistryQueries } from './registry-queries.ts';

@@ -1,5 +1,4 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import { roleHolds, type FieldProblem } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { ImageProblems } from '@skep/controlplane/stacks';
@@ -12,7 +11,7 @@ import {
   type Service,
   type ServiceSpec,
 } from '@skep/model';
-import { withImage } from '@skep/orchestrator/control/service';
+import { withImage } from '@skep/orchestrator/features/services/service';
 import { hasProjects, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import {

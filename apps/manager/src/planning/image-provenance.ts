@@ -1,5 +1,4 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { ControlPlane } from '@skep/controlplane';
 import { defined, errorMessage } from '@skep/kernel';
 import {
@@ -16,7 +15,7 @@ import {
   isFromRegistries,
   quotaOfName,
   type ImageFacts,
-} from '@skep/orchestrator/control/quota';
+} from '@skep/orchestrator/admin/projects/quota';
 import { projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import { UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';

@@ -1,10 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { ControlPlane } from '@skep/controlplane';
 import { limitConcurrency, type Limiter } from '@skep/io/concurrency';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { imageRepositoryOf, type RegistryCredentials } from '@skep/model';
-import { credentialsFor } from '@skep/orchestrator/control/credentials';
+import { credentialsFor } from '@skep/orchestrator/features/images/credentials';
 import { completeState, type ReadTx } from '@skep/store';
 import type { HostResponse } from '@skep/wire';
 

@@ -1,9 +1,13 @@
 import type { Operation } from '@skep/contract';
 import { isRecord, isSwarmError } from '@skep/kernel';
 import { DEFAULT_PROJECT, STACK_LABEL, qualifiedName, type ServiceSpec } from '@skep/model';
-import { resolveCertificate } from '@skep/orchestrator/control/certificate';
-import { nameInProject, qualifyLabels, qualifyServiceSpec } from '@skep/orchestrator/control/project-names';
-import { notFound, resolveById } from '@skep/orchestrator/control/resolve';
+import { notFound, resolveById } from '@skep/orchestrator/core/commands/resolve';
+import { resolveCertificate } from '@skep/orchestrator/features/certificates/certificate';
+import {
+  nameInProject,
+  qualifyLabels,
+  qualifyServiceSpec,
+} from '@skep/orchestrator/features/references/project-names';
 import { canSee, canSeeStack, completeState, isFiltered, projectOf, type ReadTx } from '@skep/store';
 
 import type { ObjectRef } from '../access/request-scope.ts';

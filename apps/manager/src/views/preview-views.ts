@@ -6,7 +6,7 @@ import {
   previewSettingsOf,
   previewStatusOf,
   previewsOf,
-} from '@skep/orchestrator/control/previews/preview-state';
+} from '@skep/orchestrator/features/previews/preview-state';
 import { serviceProblem, summarise, taskFacts } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

@@ -29,8 +29,8 @@ import {
   type Stack,
   type User,
 } from '@skep/model';
-import { ownerNameOf } from '@skep/orchestrator/control/access';
-import { stackRollbackTarget } from '@skep/orchestrator/control/stacks/stack-releases';
+import { ownerNameOf } from '@skep/orchestrator/admin/access/access';
+import { stackRollbackTarget } from '@skep/orchestrator/features/releases/stack-releases';
 import { countSlots, countTasks, expectedTasks } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

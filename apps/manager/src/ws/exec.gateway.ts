@@ -4,7 +4,7 @@ import { SOCKETS } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock } from '@skep/kernel';
 import { isTaskEnterable } from '@skep/model/task-readiness';
-import { resolveTask } from '@skep/orchestrator/control/resolve';
+import { resolveTask } from '@skep/orchestrator/core/commands/resolve';
 
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { EXEC_SOCKET, BaseExecGateway, commandOf, type ExecStart } from './base-exec.gateway.ts';

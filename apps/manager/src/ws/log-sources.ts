@@ -3,7 +3,7 @@ import type { LogsSelect } from '@skep/contract';
 import type { ControlPlane, StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { isTerminalState, isClientRun, originServiceIdOf, type Service, type Task } from '@skep/model';
-import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
+import { resolveService, resolveTask } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { findNode, nodeName } from '../core/lookup.ts';

@@ -1,6 +1,6 @@
 import type { StatsRow, StreamClientFrame, StreamServerFrame } from '@skep/contract';
 import type { ControlPlane, StreamChannel, StreamRequest } from '@skep/controlplane';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
 import { isFiltered, type ReadTx } from '@skep/store';
 
 import { stateOf, type RequestScope } from '../access/request-scope.ts';

@@ -1,7 +1,7 @@
 import { until } from '@skep/kernel/testing';
 import { DEFAULT_PROJECT, STACK_LABEL, qualifiedName } from '@skep/model';
-import { updateProject } from '@skep/orchestrator/control/find-project';
-import { createProject } from '@skep/orchestrator/control/projects';
+import { createProject } from '@skep/orchestrator/admin/projects/projects';
+import { updateProject } from '@skep/orchestrator/core/commands/find-project';
 import type { WriteTx } from '@skep/store';
 
 import { FakeCluster } from '../fake-cluster.ts';

@@ -1,4 +1,4 @@
-import { createService } from '@skep/orchestrator/control/service';
+import { createService } from '@skep/orchestrator/features/services/service';
 import { countReads, excessReads, type ReadCounts } from '@skep/store/testing';
 import { expect, test } from 'vitest';
 

@@ -1,11 +1,10 @@
 import { randomBytes } from 'node:crypto';
 
-import type { Logger } from 'pino';
-
 import { processTimers } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
-import { restoredLabels } from '@skep/orchestrator/control/stack-restore/stack-copy';
+import { restoredLabels } from '@skep/orchestrator/features/stack-restore/stack-copy';
 import type { Store } from '@skep/store';
+import type { Logger } from 'pino';
 
 import { HostClient } from '../cluster/broker/host-client.ts';
 import { LeaderStreams } from '../cluster/broker/leader-streams.ts';

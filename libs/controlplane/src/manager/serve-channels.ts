@@ -1,10 +1,9 @@
 import { randomUUID } from 'node:crypto';
 
-import type { Logger } from 'pino';
-
 import { processTimers } from '@skep/io/timers';
 import { boundVolumes, neededVolumeNames } from '@skep/orchestrator';
-import { recordMemberState } from '@skep/orchestrator/control/floating-ip';
+import { recordMemberState } from '@skep/orchestrator/features/floating-ip/floating-ip';
+import type { Logger } from 'pino';
 
 import { recordSocketRequests } from '../cluster/audit/socket-requests.ts';
 import { notLeader } from '../transport/leader-errors.ts';

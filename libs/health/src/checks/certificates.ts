@@ -1,9 +1,9 @@
 import { isFromFuture, type Steps } from '@skep/kernel';
 import { CERTIFICATE_BACKDATE_MS, type Node, type Subject } from '@skep/model';
 import { usedCertificates } from '@skep/orchestrator';
-import { ownerNameOf } from '@skep/orchestrator/control/access';
-import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
-import { activeDockerListener, isCurrentCertificate } from '@skep/orchestrator/control/docker-listener';
+import { ownerNameOf } from '@skep/orchestrator/admin/access/access';
+import { activeDockerListener, isCurrentCertificate } from '@skep/orchestrator/admin/access/docker-listener';
+import { caRotationProgress } from '@skep/orchestrator/admin/cluster/ca-rotation';
 import { certificateProblem, clientCertificateProblem, dockerCaProblem, formatNames } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

@@ -1,5 +1,5 @@
 import { SESSION_LEVEL, isRenaming, sessionLevelOf } from '@skep/model';
-import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
+import { latestUpgrade } from '@skep/orchestrator/admin/upgrades/upgrade';
 import { formatNodeNames, nodeName } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

@@ -1,6 +1,6 @@
 import type { Preview, Subject } from '@skep/model';
 import { heldPreviewOrders } from '@skep/orchestrator';
-import { previewLabelOf, previewStatusOf } from '@skep/orchestrator/control/previews/preview-state';
+import { previewLabelOf, previewStatusOf } from '@skep/orchestrator/features/previews/preview-state';
 import type { ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';

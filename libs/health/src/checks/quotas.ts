@@ -1,4 +1,4 @@
-import { quotaStatuses } from '@skep/orchestrator/control/quota';
+import { quotaStatuses } from '@skep/orchestrator/admin/projects/quota';
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';

@@ -1,7 +1,7 @@
 import type { Cluster, Service } from '@skep/model';
 import { ignoredOptions } from '@skep/model/ignored-options';
-import { deferredDefaultsOf } from '@skep/orchestrator/control/deferred-defaults';
-import { isSecondFactorRequired } from '@skep/orchestrator/control/second-factor';
+import { isSecondFactorRequired } from '@skep/orchestrator/admin/access/second-factor';
+import { deferredDefaultsOf } from '@skep/orchestrator/features/services/deferred-defaults';
 import { hasProjects, type ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';

@@ -1,4 +1,4 @@
-import { countUnverifiableUsers } from '@skep/orchestrator/control/sso-users';
+import { countUnverifiableUsers } from '@skep/orchestrator/admin/access/sso-users';
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';

@@ -1,5 +1,5 @@
 import type { Service, Stack } from '@skep/model';
-import { currentDeployment } from '@skep/orchestrator/control/deployments/find';
+import { currentDeployment } from '@skep/orchestrator/core/commands/deployments';
 import type { ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';

@@ -1,4 +1,4 @@
-import { followersOf, vaultSecrets } from '@skep/orchestrator/control/secret-sources';
+import { followersOf, vaultSecrets } from '@skep/orchestrator/features/rotation/secret-sources';
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';

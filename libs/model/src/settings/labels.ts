@@ -1,7 +1,7 @@
 import { closest, didYouMean } from '@skep/kernel/closest';
 import { ok, type Result } from '@skep/kernel/errors';
 
-import type { Labels } from '../meta.ts';
+import type { Labels } from '../base/meta.ts';
 import { ALL_SETTINGS, INTERNAL_LABELS, type SETTINGS, type SettingLabel } from './registry.ts';
 import { targetsOf, type LabelTarget, type Setting } from './setting.ts';
 import { PLACEHOLDER, childNodeOf, settingTreeOf, type SettingNode } from './tree.ts';

@@ -1,6 +1,6 @@
 import { ok, type Result } from '@skep/kernel/errors';
 
-import type { Route } from '../route.ts';
+import type { Route } from '../routes/route.ts';
 import type { ValueType } from './setting.ts';
 import { invalid, listOf, quoted } from './value-types.ts';
 

@@ -1,6 +1,6 @@
-import { parseDomain, parseHostName } from '../domain-name.ts';
-import { ROUTE_CERTIFICATES, ROUTE_PROTOCOLS } from '../route-basics.ts';
-import type { Route } from '../route.ts';
+import { parseDomain, parseHostName } from '../base/domain-name.ts';
+import { ROUTE_CERTIFICATES, ROUTE_PROTOCOLS } from '../routes/route-basics.ts';
+import type { Route } from '../routes/route.ts';
 import { headerNames, headerValue } from './route-headers.ts';
 import {
   authDomain,

@@ -1,8 +1,8 @@
 import { ok, type Result } from '@skep/kernel/errors';
 import { formatPrefix, parseIp, parsePrefix, prefixOf } from '@skep/kernel/ip';
 
-import { formatDomain, isWildcardHost, parseDomain } from '../domain-name.ts';
-import { RATE_PERIODS } from '../route-basics.ts';
+import { formatDomain, isWildcardHost, parseDomain } from '../base/domain-name.ts';
+import { RATE_PERIODS } from '../routes/route-basics.ts';
 import type { ValueType } from './setting.ts';
 import { boolean, bytesFrom, invalid, listOf, notValid, quoted, valueType } from './value-types.ts';
 

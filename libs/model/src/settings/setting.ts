@@ -1,7 +1,7 @@
 // The console imports this directory, so it must not load zod.
 import type { Result } from '@skep/kernel/errors';
 
-import type { HostPermission } from '../host-requirement.ts';
+import type { HostPermission } from '../base/host-requirement.ts';
 
 export type LabelTarget = 'service' | 'container' | 'volume' | 'secret' | 'config' | 'network' | 'node';
 

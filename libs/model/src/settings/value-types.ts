@@ -2,7 +2,7 @@ import { fail, ok, unwrap, type Result } from '@skep/kernel/errors';
 import { tryParseJson } from '@skep/kernel/json';
 import { parseBytes, parseDurationMs } from '@skep/kernel/units';
 
-import { formatDataDirectories, parseDataDirectories } from '../data-directories.ts';
+import { formatDataDirectories, parseDataDirectories } from '../volumes/data-directories.ts';
 import type { ValueType } from './setting.ts';
 
 const LIST_MAX = 1000;

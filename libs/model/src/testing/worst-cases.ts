@@ -1,7 +1,7 @@
 import { compileTemplate, splitCertificates } from '@skep/kernel';
 import type { WorstCase } from '@skep/kernel/testing';
 
-import { expandTemplate, payloadTemplate, type TemplateContext } from '../task-template.ts';
+import { expandTemplate, payloadTemplate, type TemplateContext } from '../base/task-template.ts';
 
 const LABELS = Object.fromEntries(Array.from({ length: 5000 }, (_, index) => [`label${index}`, 'a']));
 

@@ -1,22 +1,22 @@
 import { isTerminalState, type Service, type Task, type TaskState } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { applyRuling } from '../control/apply-ruling.ts';
-import { planLostTasks } from '../failover/lost-tasks.ts';
-import { groupTasks, scheduleTasks } from '../placement/schedule-tasks.ts';
-import { reapService } from '../reaper/reap-service.ts';
-import { serviceStayReason } from '../rebalance/movable.ts';
-import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
-import { reconcileService } from '../reconciler/reconcile-service.ts';
-import { blockingDependency, dependencyHold } from '../reconciler/start-order.ts';
-import type { ReconcileInput } from '../reconciler/task-plan.ts';
-import { NodeSet } from '../scheduler/node-set.ts';
-import { seatedSetsOf } from '../staged/task-sets.ts';
-import { recordReport } from '../tasks/proof.ts';
-import { isAlive, isActive } from '../tasks/slot.ts';
-import { syncFoundData } from '../volumes/found-data.ts';
-import { evictionOf } from '../volumes/holds.ts';
-import { VolumeIndex } from '../volumes/volume-index.ts';
+import { planLostTasks } from '../core/failover/lost-tasks.ts';
+import { reapService } from '../core/reaper/reap-service.ts';
+import { applyTaskPlan } from '../core/slots/apply-task-plan.ts';
+import type { ReconcileInput } from '../core/slots/task-plan.ts';
+import { recordReport } from '../core/tasks/proof.ts';
+import { isAlive, isActive } from '../core/tasks/slot.ts';
+import { seatedSetsOf } from '../features/canary/task-sets.ts';
+import { blockingDependency, dependencyHold } from '../features/dependencies/start-order.ts';
+import { serviceStayReason } from '../features/rebalance/movable.ts';
+import { applyRuling } from '../features/rollouts/apply-ruling.ts';
+import { reconcileService } from '../features/services/reconcile-service.ts';
+import { NodeSet } from '../placement/scheduler/node-set.ts';
+import { syncFoundData } from '../storage/copies/found-data.ts';
+import { evictionOf } from '../storage/copies/holds.ts';
+import { VolumeIndex } from '../storage/copies/volume-index.ts';
+import { groupTasks, scheduleTasks } from '../storage/placing/schedule-tasks.ts';
 import { TestStore } from './test-store.ts';
 
 const ROUNDS = 60;

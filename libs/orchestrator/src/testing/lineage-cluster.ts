@@ -8,9 +8,9 @@ import {
   type VolumeTransfer,
 } from '@skep/model';
 
-import { beginRecovery } from '../control/volumes/volume.ts';
-import type { BackedUpVolume } from '../volumes/copy-backups.ts';
-import { followData } from '../volumes/succession.ts';
+import { beginRecovery } from '../features/volumes/volume.ts';
+import { followData } from '../storage/bindings/succession.ts';
+import type { BackedUpVolume } from '../storage/copies/copy-backups.ts';
 import { VolumeCluster } from './volume-cluster.ts';
 
 type Disk = Record<string, Partial<ObservedVolume> & { lineage: CopyLineage }>;

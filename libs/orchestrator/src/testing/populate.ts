@@ -1,10 +1,10 @@
 import type { ServiceSpec } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { createService } from '../control/service.ts';
-import { newTask } from '../reconciler/apply-task-plan.ts';
-import { bindTask } from '../volumes/place.ts';
-import { VolumeIndex } from '../volumes/volume-index.ts';
+import { newTask } from '../core/slots/apply-task-plan.ts';
+import { createService } from '../features/services/service.ts';
+import { VolumeIndex } from '../storage/copies/volume-index.ts';
+import { bindTask } from '../storage/placing/place.ts';
 import { TestStore } from './test-store.ts';
 
 /** Creates nodes with 4 CPUs in three zones, and puts each task on the node that `nodeOf` returns. */

@@ -1,6 +1,6 @@
 import type { Service, Task } from '@skep/model';
 
-import { newTask } from '../reconciler/apply-task-plan.ts';
+import { newTask } from '../core/slots/apply-task-plan.ts';
 import type { TestStore } from './test-store.ts';
 
 /** Adds tasks of a service's revision to the slots from 1 on. They have run on the node `n1` since the time 0. */

@@ -11,8 +11,8 @@ import {
 } from '@skep/model';
 import { Store, encodeEntry, toEntry, type ReadTx, type WriteTx } from '@skep/store';
 
-import { createCluster } from '../control/cluster.ts';
-import type { ControlEnv } from '../control/env.ts';
+import { createCluster } from '../admin/cluster/cluster.ts';
+import type { ControlEnv } from '../core/commands/env.ts';
 
 /** A store with a cluster object and sequential IDs. Applies changes as encoded entries, as Raft would. */
 export class TestStore implements ControlEnv {

@@ -1,4 +1,4 @@
-import type { RevisionTraffic } from '../staged/canary-analysis.ts';
+import type { RevisionTraffic } from '../features/canary/canary-analysis.ts';
 
 export interface TrafficSample {
   readonly requests: number;

@@ -1,10 +1,10 @@
 import type { Mount, ObservedVolume, ServiceSpec, TaskReason, VolumeTransfer } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { createService } from '../control/service.ts';
-import { resolveTransfer } from '../control/volumes/volume-transfer.ts';
-import { applyInventories } from '../volumes/inventory.ts';
-import { enterPhase, nextTransferStep } from '../volumes/transfer-steps.ts';
+import { createService } from '../features/services/service.ts';
+import { resolveTransfer } from '../features/volumes/volume-transfer.ts';
+import { applyInventories } from '../storage/bindings/inventory.ts';
+import { enterPhase, nextTransferStep } from '../storage/transfers/transfer-steps.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { aSpec } from './test-store.ts';
 

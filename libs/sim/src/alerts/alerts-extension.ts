@@ -3,8 +3,8 @@ import { HealthMonitor } from '@skep/controlplane/health';
 import { notificationDuties, encryptCredentials, type Message } from '@skep/controlplane/notifications';
 import { SwarmError } from '@skep/kernel';
 import type { Cluster, NotificationState } from '@skep/model';
-import { setNotificationChannel } from '@skep/orchestrator/control/notification';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { setNotificationChannel } from '@skep/orchestrator/admin/cluster/notification';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';

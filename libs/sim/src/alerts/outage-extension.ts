@@ -9,10 +9,10 @@ import {
 } from '@skep/controlplane/notifications';
 import type { LeaderDuty } from '@skep/controlplane/parts';
 import { SwarmError, type Prng } from '@skep/kernel';
+import { setNotificationChannel } from '@skep/orchestrator/admin/cluster/notification';
+import { createSilence } from '@skep/orchestrator/admin/cluster/silence';
 import { Violation } from '@skep/orchestrator/checkers';
-import { setNotificationChannel } from '@skep/orchestrator/control/notification';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
-import { createSilence } from '@skep/orchestrator/control/silence';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import type { WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';

@@ -1,8 +1,8 @@
 import { auditForwarderLoop, type ForwardedEntry } from '@skep/controlplane/audit-forwarding';
 import { SwarmError } from '@skep/kernel';
 import type { AuditRecord } from '@skep/model';
+import { setAuditDestination } from '@skep/orchestrator/admin/cluster/audit';
 import { Violation } from '@skep/orchestrator/checkers';
-import { setAuditDestination } from '@skep/orchestrator/control/audit';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { schedulePoisson } from '../core/poisson.ts';

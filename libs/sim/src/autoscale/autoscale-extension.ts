@@ -11,7 +11,7 @@ import {
   type ServiceSpec,
 } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { createService, rollbackService, updateService } from '@skep/orchestrator/control/service';
+import { createService, rollbackService, updateService } from '@skep/orchestrator/features/services/service';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';

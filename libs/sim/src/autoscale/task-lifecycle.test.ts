@@ -1,9 +1,8 @@
-import { expect, test } from 'vitest';
-
 import { ControllerLoop } from '@skep/controlplane';
 import { AutoscaleController } from '@skep/controlplane/autoscale';
 import type { ServiceSpec } from '@skep/model';
-import { createService } from '@skep/orchestrator/control/service';
+import { createService } from '@skep/orchestrator/features/services/service';
+import { expect, test } from 'vitest';
 
 import { SwarmWorld, type ExtensionContext } from '../swarm/swarm-world.ts';
 import { quietScenario } from '../swarm/testing/quiet-scenario.ts';

@@ -2,13 +2,13 @@ import { ControllerLoop } from '@skep/controlplane';
 import { CaRotationController, type CaRotationPorts } from '@skep/controlplane/ca-rotation';
 import { SwarmError, type Prng } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
-import { Violation } from '@skep/orchestrator/checkers';
 import {
   cancelCaRotation,
   resumeCaRotation,
   rotateCa,
   type CaRotationEnv,
-} from '@skep/orchestrator/control/ca-rotation';
+} from '@skep/orchestrator/admin/cluster/ca-rotation';
+import { Violation } from '@skep/orchestrator/checkers';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { Plant } from '../core/plants.ts';

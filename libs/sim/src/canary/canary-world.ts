@@ -2,15 +2,15 @@ import { ControllerLoop } from '@skep/controlplane';
 import { CanaryController } from '@skep/controlplane/canary';
 import { isUpdatePaused, isUpdateUnfinished, type Service, type Task } from '@skep/model';
 import { isShownRunning, pendingStageOf } from '@skep/orchestrator/checkers';
-import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
+import { promoteUpdate } from '@skep/orchestrator/features/canary/staged-update';
+import { pauseRollout, resumeRollout } from '@skep/orchestrator/features/rollouts/rollout';
 import {
   createService,
   rollbackService,
   scaleService,
   updateService,
-} from '@skep/orchestrator/control/service';
-import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
-import { promoteUpdate } from '@skep/orchestrator/control/staged-update';
+} from '@skep/orchestrator/features/services/service';
+import { startStack, stopStack } from '@skep/orchestrator/features/stacks/stack-stop';
 import type { ReadTx, WriteTx } from '@skep/store';
 import type { WireEndpoint } from '@skep/wire';
 

@@ -6,9 +6,9 @@ import {
   type Mount,
   type ServiceSpec,
 } from '@skep/model';
+import { failOverNodes } from '@skep/orchestrator/admin/nodes/node-failover';
 import { desiredStateOf, isLost, isWanted } from '@skep/orchestrator/checkers';
-import { failOverNodes } from '@skep/orchestrator/control/node-failover';
-import { restartService, createService } from '@skep/orchestrator/control/service';
+import { restartService, createService } from '@skep/orchestrator/features/services/service';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeAtMostOneRuns } from '../checkers/anytime-at-most-one-runs.ts';

@@ -3,8 +3,8 @@ import { encryptCredentials } from '@skep/controlplane/notifications';
 import { SwarmError } from '@skep/kernel';
 import { SERVER_ID_LABEL, type MemberState } from '@skep/model/floating-ip';
 import { Violation } from '@skep/orchestrator/checkers';
-import { recordMemberState } from '@skep/orchestrator/control/floating-ip';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
+import { recordMemberState } from '@skep/orchestrator/features/floating-ip/floating-ip';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { confirmByWrite } from '../alerts/outage-extension.ts';

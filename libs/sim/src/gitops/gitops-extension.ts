@@ -10,7 +10,7 @@ import {
 import { StackDeployer, inProcessStackPorts, type Requester } from '@skep/controlplane/stacks';
 import { SwarmError } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
-import { deployStack } from '@skep/orchestrator/control/stacks/stack';
+import { deployStack } from '@skep/orchestrator/features/stacks/stack';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';

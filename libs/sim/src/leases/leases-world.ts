@@ -2,7 +2,7 @@ import type { LeasePorts } from '@skep/controlplane/parts';
 import type { Prng } from '@skep/kernel';
 import { FAILOVER_LABEL, hasLeaseExpired, sidecarNetwork, type Mount, type ServiceSpec } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { createService, restartService } from '@skep/orchestrator/control/service';
+import { createService, restartService } from '@skep/orchestrator/features/services/service';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeAtMostOneRuns } from '../checkers/anytime-at-most-one-runs.ts';

@@ -1,8 +1,8 @@
 import { isTerminalState } from '@skep/model';
 import { isInPools } from '@skep/model/address-pools';
-import { updateCluster } from '@skep/orchestrator/control/cluster';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
-import { createService, updateService } from '@skep/orchestrator/control/service';
+import { updateCluster } from '@skep/orchestrator/admin/cluster/cluster';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
+import { createService, updateService } from '@skep/orchestrator/features/services/service';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { Problem } from '../swarm/convergence.ts';

@@ -1,6 +1,6 @@
 import type { ServiceSpec, Task } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { resumeRollout } from '@skep/orchestrator/control/rollout';
+import { resumeRollout } from '@skep/orchestrator/features/rollouts/rollout';
 import {
   createService,
   removeService,
@@ -8,7 +8,7 @@ import {
   rollbackService,
   scaleService,
   updateService,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
 import type { Kind, WriteTx } from '@skep/store';
 
 import type { Command } from '../swarm/requests.ts';

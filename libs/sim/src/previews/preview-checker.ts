@@ -1,7 +1,7 @@
 import type { CommitStatus } from '@skep/controlplane/forge';
 import { STACK_LABEL, routesOf, type Preview, type PreviewSettings, type Service } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { previewSettingsOf } from '@skep/orchestrator/control/previews/preview-state';
+import { previewSettingsOf } from '@skep/orchestrator/features/previews/preview-state';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import type { SimDisks } from '../storage/sim-disks.ts';

@@ -4,15 +4,15 @@ import { PreviewController } from '@skep/controlplane/previews';
 import type { Requester } from '@skep/controlplane/stacks';
 import { defined, type Prng } from '@skep/kernel';
 import { STACK_LABEL, type PreviewSettings, type ServiceSpec } from '@skep/model';
+import { createProject } from '@skep/orchestrator/admin/projects/projects';
 import {
   approvePreview,
   redeployPreview,
   removePreview,
   setPreviewSettings,
-} from '@skep/orchestrator/control/previews/preview-commands';
-import { createProject } from '@skep/orchestrator/control/projects';
-import { deployStack } from '@skep/orchestrator/control/stacks/stack';
-import { beginRecovery } from '@skep/orchestrator/control/volumes/volume';
+} from '@skep/orchestrator/features/previews/preview-commands';
+import { deployStack } from '@skep/orchestrator/features/stacks/stack';
+import { beginRecovery } from '@skep/orchestrator/features/volumes/volume';
 import { encodeEntry, toEntry, type AppliedEntry, type ReadTx, type WriteTx } from '@skep/store';
 
 import { schedulePoisson } from '../core/poisson.ts';

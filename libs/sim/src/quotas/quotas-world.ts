@@ -5,7 +5,7 @@ import {
   removeService,
   restartService,
   scaleService,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { Command } from '../swarm/requests.ts';

@@ -4,10 +4,10 @@ import type { Prng } from '@skep/kernel';
 import { compareTaskStates, type Mount, type Task } from '@skep/model';
 import type { RebalanceRun, RebalanceSettings } from '@skep/model/rebalance';
 import { rebalanceStateOf } from '@skep/orchestrator';
+import { updateNode } from '@skep/orchestrator/admin/nodes/node';
 import { Violation, desiredStateOf, isKept, isWanted } from '@skep/orchestrator/checkers';
-import { updateNode } from '@skep/orchestrator/control/node';
-import { cancelRebalance, startRebalance } from '@skep/orchestrator/control/rebalance';
-import { createService } from '@skep/orchestrator/control/service';
+import { cancelRebalance, startRebalance } from '@skep/orchestrator/features/rebalance/rebalance';
+import { createService } from '@skep/orchestrator/features/services/service';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';

@@ -3,7 +3,7 @@ import { ImageWatchController, type ImageWatchPorts } from '@skep/controlplane/r
 import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
 import { IMAGE_WATCH_LABEL, pinnedDigestOf, type Service, type ServiceSpec } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { createService, rollbackService } from '@skep/orchestrator/control/service';
+import { createService, rollbackService } from '@skep/orchestrator/features/services/service';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';

@@ -7,7 +7,7 @@ import {
   type ServiceSpec,
   type UpdateConfig,
 } from '@skep/model';
-import { createService, updateService } from '@skep/orchestrator/control/service';
+import { createService, updateService } from '@skep/orchestrator/features/services/service';
 import type { WriteTx } from '@skep/store';
 
 import { PROBED_LABEL } from '../swarm/sim-engine.ts';

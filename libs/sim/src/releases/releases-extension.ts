@@ -1,14 +1,14 @@
 import { recordServiceDeployment } from '@skep/controlplane/deployments';
 import { rollbackTarget, type Task } from '@skep/model';
-import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
+import { latestUpgrade } from '@skep/orchestrator/admin/upgrades/upgrade';
+import { pauseRollout, resumeRollout } from '@skep/orchestrator/features/rollouts/rollout';
 import {
   removeService,
   rollbackService,
   scaleService,
   updateService,
-} from '@skep/orchestrator/control/service';
-import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
-import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
+} from '@skep/orchestrator/features/services/service';
+import { startStack, stopStack } from '@skep/orchestrator/features/stacks/stack-stop';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeAtMostOneRuns } from '../checkers/anytime-at-most-one-runs.ts';

@@ -2,11 +2,11 @@ import { newObjectId, type Prng } from '@skep/kernel';
 import { FAILOVER_LABEL, isTransferActive, type ServiceSpec, type Volume } from '@skep/model';
 import { MAX_LAG_LABEL, STANDBYS_LABEL } from '@skep/model/replication';
 import { problemOf, VolumeIndex, type SetReports } from '@skep/orchestrator';
-import { updateNode } from '@skep/orchestrator/control/node';
-import { createService, updateService } from '@skep/orchestrator/control/service';
-import { useVolume } from '@skep/orchestrator/control/volumes/volume';
-import { promoteVolume } from '@skep/orchestrator/control/volumes/volume-promote';
-import { cancelTransfer, moveVolume } from '@skep/orchestrator/control/volumes/volume-transfer';
+import { updateNode } from '@skep/orchestrator/admin/nodes/node';
+import { createService, updateService } from '@skep/orchestrator/features/services/service';
+import { useVolume } from '@skep/orchestrator/features/volumes/volume';
+import { promoteVolume } from '@skep/orchestrator/features/volumes/volume-promote';
+import { cancelTransfer, moveVolume } from '@skep/orchestrator/features/volumes/volume-transfer';
 import type { WriteTx } from '@skep/store';
 
 import { pickAt } from '../storage/storage-workload.ts';

@@ -9,7 +9,7 @@ import type { Prng } from '@skep/kernel';
 import { isTransferActive, type VolumeSet, type VolumeTransfer } from '@skep/model';
 import { expiryDelayMs, isNodeReachable, type SetReports } from '@skep/orchestrator';
 import { Violation } from '@skep/orchestrator/checkers';
-import { beginRecovery } from '@skep/orchestrator/control/volumes/volume';
+import { beginRecovery } from '@skep/orchestrator/features/volumes/volume';
 import { Store, encodeEntry, toEntry, type AppliedEntry, type ReadTx, type WriteTx } from '@skep/store';
 
 import { AnytimeAtMostOneRuns } from '../checkers/anytime-at-most-one-runs.ts';

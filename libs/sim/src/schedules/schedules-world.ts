@@ -1,8 +1,13 @@
 import { defined, type Prng } from '@skep/kernel';
 import { SCHEDULE_LABELS, runsInProgress, type Service, type ServiceSpec, type Task } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { cancelRun, resumeSchedule, runNow, suspendSchedule } from '@skep/orchestrator/control/schedule';
-import { createService, restartService, updateService } from '@skep/orchestrator/control/service';
+import {
+  cancelRun,
+  resumeSchedule,
+  runNow,
+  suspendSchedule,
+} from '@skep/orchestrator/features/schedules/schedule';
+import { createService, restartService, updateService } from '@skep/orchestrator/features/services/service';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
 import type { Plant } from '../core/plants.ts';

@@ -7,7 +7,7 @@ import {
   scaleService,
   updateService,
   withImage,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import type { Command } from '../swarm/requests.ts';

@@ -10,9 +10,9 @@ import {
   type ServiceSpec,
 } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { createService, restartService, scaleService } from '@skep/orchestrator/control/service';
-import { wakeService } from '@skep/orchestrator/control/sleep';
-import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import { createService, restartService, scaleService } from '@skep/orchestrator/features/services/service';
+import { wakeService } from '@skep/orchestrator/features/sleep/sleep';
+import { startStack, stopStack } from '@skep/orchestrator/features/stacks/stack-stop';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { AvailabilityExtension } from '../combined/availability-extension.ts';

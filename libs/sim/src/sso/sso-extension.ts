@@ -1,9 +1,9 @@
 import { encryptSsoSecret, ssoLoop, type Refresh } from '@skep/controlplane/sso';
 import { SwarmError, type RandomBytes } from '@skep/kernel';
 import type { SsoSettings, User } from '@skep/model';
+import { signInSsoUser } from '@skep/orchestrator/admin/access/sso-users';
 import { Violation } from '@skep/orchestrator/checkers';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
-import { signInSsoUser } from '@skep/orchestrator/control/sso-users';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { confirmByWrite } from '../alerts/outage-extension.ts';

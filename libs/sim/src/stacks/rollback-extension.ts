@@ -9,7 +9,7 @@ import {
 import { isSwarmError } from '@skep/kernel';
 import type { Stack } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { deploymentOfRevision } from '@skep/orchestrator/control/deployments/find';
+import { deploymentOfRevision } from '@skep/orchestrator/core/commands/deployments';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
 import { schedulePoisson } from '../core/poisson.ts';

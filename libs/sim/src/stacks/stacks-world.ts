@@ -8,8 +8,8 @@ import {
   type Task,
 } from '@skep/model';
 import { Violation, desiredStateOf, isLost } from '@skep/orchestrator/checkers';
-import { createService, restartService, scaleService } from '@skep/orchestrator/control/service';
-import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import { createService, restartService, scaleService } from '@skep/orchestrator/features/services/service';
+import { startStack, stopStack } from '@skep/orchestrator/features/stacks/stack-stop';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
 import type { Plant } from '../core/plants.ts';

@@ -9,12 +9,12 @@ import {
   type StackMove,
 } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { scaleService } from '@skep/orchestrator/control/service';
-import { isMoveActive } from '@skep/orchestrator/control/stack-move/find-move';
-import { cancelStackMove, startStackMove } from '@skep/orchestrator/control/stack-move/move-steps';
-import { deployStack, objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
-import { assertNoStackOperation } from '@skep/orchestrator/control/stacks/stack-hold';
-import { startStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import { isMoveActive } from '@skep/orchestrator/core/commands/find-move';
+import { assertNoStackOperation } from '@skep/orchestrator/core/commands/stack-hold';
+import { scaleService } from '@skep/orchestrator/features/services/service';
+import { cancelStackMove, startStackMove } from '@skep/orchestrator/features/stack-move/move-steps';
+import { deployStack, objectsOfStack } from '@skep/orchestrator/features/stacks/stack';
+import { startStack } from '@skep/orchestrator/features/stacks/stack-stop';
 import { projectOf, type AppliedEntry, type ReadTx, type WriteTx } from '@skep/store';
 
 import { AnytimeDataIsKept, type Copy } from '../checkers/anytime-data-is-kept.ts';

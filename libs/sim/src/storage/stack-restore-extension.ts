@@ -1,12 +1,12 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { StackRestoreController } from '@skep/controlplane/stacks';
 import { STACK_LABEL, type ServiceSpec, type StackRestore } from '@skep/model';
-import { isRestoreActive } from '@skep/orchestrator/control/stack-restore/hold';
-import { cancelStackRestore } from '@skep/orchestrator/control/stack-restore/restore-steps';
-import { startStackRestore } from '@skep/orchestrator/control/stack-restore/start-restore';
-import { deployStack } from '@skep/orchestrator/control/stacks/stack';
-import { assertNoStackOperation } from '@skep/orchestrator/control/stacks/stack-hold';
-import { startStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import { isRestoreActive } from '@skep/orchestrator/core/commands/restore-hold';
+import { assertNoStackOperation } from '@skep/orchestrator/core/commands/stack-hold';
+import { cancelStackRestore } from '@skep/orchestrator/features/stack-restore/restore-steps';
+import { startStackRestore } from '@skep/orchestrator/features/stack-restore/start-restore';
+import { deployStack } from '@skep/orchestrator/features/stacks/stack';
+import { startStack } from '@skep/orchestrator/features/stacks/stack-stop';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import {

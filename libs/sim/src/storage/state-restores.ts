@@ -1,5 +1,5 @@
 import { isTransferActive, type Volume, type VolumeTransfer } from '@skep/model';
-import { beginRecovery } from '@skep/orchestrator/control/volumes/volume';
+import { beginRecovery } from '@skep/orchestrator/features/volumes/volume';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { Command } from '../swarm/requests.ts';

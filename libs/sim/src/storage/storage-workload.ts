@@ -7,21 +7,21 @@ import {
   type UpdateConfig,
   type Volume,
 } from '@skep/model';
-import { setBackupPlan } from '@skep/orchestrator/control/backup';
-import { updateNode } from '@skep/orchestrator/control/node';
+import { updateNode } from '@skep/orchestrator/admin/nodes/node';
+import { setBackupPlan } from '@skep/orchestrator/features/backups/backup';
 import {
   createService,
   removeService,
   restartService,
   scaleService,
   updateService,
-} from '@skep/orchestrator/control/service';
-import { restoreVolume } from '@skep/orchestrator/control/volumes/volume-restore';
+} from '@skep/orchestrator/features/services/service';
+import { restoreVolume } from '@skep/orchestrator/features/volumes/volume-restore';
 import {
   cancelTransfer,
   moveNodeVolumes,
   moveVolume,
-} from '@skep/orchestrator/control/volumes/volume-transfer';
+} from '@skep/orchestrator/features/volumes/volume-transfer';
 import type { WriteTx } from '@skep/store';
 
 import type { BackupCopy } from '../checkers/anytime-backups-restore.ts';

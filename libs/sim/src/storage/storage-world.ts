@@ -8,7 +8,7 @@ import {
 import { Prng } from '@skep/kernel';
 import { isDataDirectory, isTransferActive, type Task, type Volume, type VolumeTransfer } from '@skep/model';
 import { VolumeIndex, overlappingTransfer, UNIDENTIFIED_DATA, problemOf } from '@skep/orchestrator';
-import { useVolume } from '@skep/orchestrator/control/volumes/volume';
+import { useVolume } from '@skep/orchestrator/features/volumes/volume';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept.ts';

@@ -1,9 +1,8 @@
 import { Prng } from '@skep/kernel';
 import { conditionOf, type Node } from '@skep/model';
-import { acceptClone } from '@skep/orchestrator/control/node-clones';
-import { createService } from '@skep/orchestrator/control/service';
+import { acceptClone } from '@skep/orchestrator/admin/nodes/node-clones';
+import { createService } from '@skep/orchestrator/features/services/service';
 import { expect, test } from 'vitest';
-import type { WorldExtension } from './world-extension.ts';
 
 import { SimProcess } from '../core/sim-process.ts';
 import { SimAgent } from './sim-agent.ts';
@@ -11,6 +10,7 @@ import { SimEngine } from './sim-engine.ts';
 import { addressOf } from './sim-manager.ts';
 import { SwarmWorld } from './swarm-world.ts';
 import { quietScenario } from './testing/quiet-scenario.ts';
+import type { WorldExtension } from './world-extension.ts';
 
 const NODE = 'node4';
 const ADDRESS = '10.1.0.4';

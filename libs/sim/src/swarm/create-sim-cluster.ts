@@ -1,5 +1,5 @@
 import { DEFAULT_CLUSTER_SETTINGS, defaultClusterSpec } from '@skep/model';
-import { createCluster } from '@skep/orchestrator/control/cluster';
+import { createCluster } from '@skep/orchestrator/admin/cluster/cluster';
 import type { WriteTx } from '@skep/store';
 
 import type { SimHost } from './sim-host.ts';

@@ -1,5 +1,5 @@
 import { DEFAULT_CLUSTER_SETTINGS, type ServiceSpec } from '@skep/model';
-import { createService } from '@skep/orchestrator/control/service';
+import { createService } from '@skep/orchestrator/features/services/service';
 import type { WriteTx } from '@skep/store';
 import { expect, test } from 'vitest';
 

@@ -1,4 +1,4 @@
-import { updateNode } from '@skep/orchestrator/control/node';
+import { updateNode } from '@skep/orchestrator/admin/nodes/node';
 
 import type { Problem } from './convergence.ts';
 import type { Command } from './requests.ts';

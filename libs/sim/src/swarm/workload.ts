@@ -1,7 +1,7 @@
 import { Prng, newObjectId } from '@skep/kernel';
 import { isUpdatePaused, isUpdating, rollbackTarget, type ServiceSpec, type UpdateConfig } from '@skep/model';
-import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
-import { updateNode } from '@skep/orchestrator/control/node';
+import { updateNode } from '@skep/orchestrator/admin/nodes/node';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/features/networks/network';
 import {
   createService,
   removeService,
@@ -9,7 +9,7 @@ import {
   rollbackService,
   scaleService,
   updateService,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
 import type { WriteTx } from '@skep/store';
 
 import type { Command } from './requests.ts';

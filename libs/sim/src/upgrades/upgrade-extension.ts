@@ -9,7 +9,7 @@ import {
   planClusterUpgrade,
   replaceUpgrade,
   resumeUpgrade,
-} from '@skep/orchestrator/control/upgrade';
+} from '@skep/orchestrator/admin/upgrades/upgrade';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-holds.ts';

@@ -4,9 +4,9 @@ import { SwarmError, defined } from '@skep/kernel';
 import { DEFAULT_PROJECT, type Secret, type Service } from '@skep/model';
 import { VAULT_LABEL } from '@skep/model/vault';
 import { Violation } from '@skep/orchestrator/checkers';
-import { createPayload } from '@skep/orchestrator/control/payload';
-import { setVault } from '@skep/orchestrator/control/secret-sources';
-import { createService } from '@skep/orchestrator/control/service';
+import { createPayload } from '@skep/orchestrator/features/payloads/payload';
+import { setVault } from '@skep/orchestrator/features/rotation/secret-sources';
+import { createService } from '@skep/orchestrator/features/services/service';
 import type { Kind, ReadTx, WriteTx } from '@skep/store';
 
 import { schedulePoisson } from '../core/poisson.ts';

@@ -1,13 +1,12 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded, type Change } from '@skep/controlplane/audit';
 import { SwarmError, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
 import type { Factor } from '@skep/model/second-factor';
-import { invalidField } from '@skep/orchestrator/control/env';
-import { addFactor, assertCanAddFactor } from '@skep/orchestrator/control/second-factor';
+import { addFactor, assertCanAddFactor } from '@skep/orchestrator/admin/access/second-factor';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { userTarget } from '../../audit/targets.ts';

@@ -1,7 +1,7 @@
 import { historyKeyOf } from '@skep/controlplane';
 import { isWithinLast, tryParseJson } from '@skep/kernel';
 import type { User } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 import { z } from 'zod';
 

@@ -1,16 +1,15 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { PasskeyAssertion } from '@skep/contract';
 import type { ControlPlane, UpdateResult } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 import type { User } from '@skep/model';
-import { invalidField } from '@skep/orchestrator/control/env';
 import {
   passkeysOf,
   recordUse,
   useRecoveryCode,
   useTotpCode,
-} from '@skep/orchestrator/control/second-factor';
+} from '@skep/orchestrator/admin/access/second-factor';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
 import type { WriteTx } from '@skep/store';
 
 import { LEADER_WAIT_MS } from '../../core/leader-client.ts';

@@ -4,8 +4,8 @@ import type { PasskeyAssertion, PasskeyAttestation } from '@skep/contract';
 import { SwarmError, errorMessage, stringAt, tryParseJson } from '@skep/kernel';
 import type { User } from '@skep/model';
 import type { PasskeyFactor } from '@skep/model/second-factor';
-import { invalidField } from '@skep/orchestrator/control/env';
-import { passkeysOf } from '@skep/orchestrator/control/second-factor';
+import { passkeysOf } from '@skep/orchestrator/admin/access/second-factor';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
 
 /** EdDSA, ES256 and RS256. */
 const ALGORITHMS = [-8, -7, -257];

@@ -1,7 +1,7 @@
 import type { SecondFactorPrompt } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import type { User } from '@skep/model';
-import { passkeysOf, totpOf } from '@skep/orchestrator/control/second-factor';
+import { passkeysOf, totpOf } from '@skep/orchestrator/admin/access/second-factor';
 
 /** Returns the error for a correct password that is not enough. */
 export function secondFactorNeeded(user: User): SwarmError {

@@ -1,12 +1,9 @@
 import { Controller, Inject, Req } from '@nestjs/common';
-import type { Request } from 'express';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, isSwarmError, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
 import type { Factor } from '@skep/model/second-factor';
-import { resolveUser } from '@skep/orchestrator/control/resolve';
 import {
   isSecondFactorRequired,
   removeFactor,
@@ -14,7 +11,9 @@ import {
   requireRemovableFactor,
   requireSecondFactor,
   resetSecondFactor,
-} from '@skep/orchestrator/control/second-factor';
+} from '@skep/orchestrator/admin/access/second-factor';
+import { resolveUser } from '@skep/orchestrator/core/commands/resolve';
+import type { Request } from 'express';
 
 import { userTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';

@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import { roleHolds, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
@@ -10,8 +9,8 @@ import {
   createApiToken,
   removeApiToken,
   removeExpiredTokens,
-} from '@skep/orchestrator/control/access';
-import { resolveApiToken } from '@skep/orchestrator/control/resolve';
+} from '@skep/orchestrator/admin/access/access';
+import { resolveApiToken } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { newCredential } from '../../access/credential.ts';

@@ -1,5 +1,4 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf, UserView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
@@ -12,10 +11,10 @@ import {
   isSessionExpired,
   removeUser,
   updateUser,
-} from '@skep/orchestrator/control/access';
-import { resolveUser } from '@skep/orchestrator/control/resolve';
-import { mustEnroll } from '@skep/orchestrator/control/second-factor';
-import { ssoAccessError } from '@skep/orchestrator/control/sso-users';
+} from '@skep/orchestrator/admin/access/access';
+import { mustEnroll } from '@skep/orchestrator/admin/access/second-factor';
+import { ssoAccessError } from '@skep/orchestrator/admin/access/sso-users';
+import { resolveUser } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { userTarget } from '../../audit/targets.ts';

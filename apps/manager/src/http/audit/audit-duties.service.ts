@@ -7,7 +7,7 @@ import {
   type ForwardedEntry,
 } from '@skep/controlplane/audit-forwarding';
 import { expiredBeforeMsOf, type AuditDestination } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Duties } from '../../core/duties.ts';

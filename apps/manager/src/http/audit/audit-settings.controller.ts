@@ -10,8 +10,8 @@ import {
   requireAuditDestination,
   setAuditDestination,
   setAuditRetention,
-} from '@skep/orchestrator/control/audit';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+} from '@skep/orchestrator/admin/cluster/audit';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';

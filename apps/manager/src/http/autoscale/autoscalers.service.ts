@@ -1,12 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { AutoscaleController } from '@skep/controlplane/autoscale';
 import { SwarmError } from '@skep/kernel';
 import type { AutoscaleStatus, Service } from '@skep/model';
 import { hasAutoscaleLabels } from '@skep/model/autoscale-labels';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
 import { autoscaleReason, explainReason, type Reader } from '@skep/reasons';
 import { completeState, type ReadTx } from '@skep/store';
 

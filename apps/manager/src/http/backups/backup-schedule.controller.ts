@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { withTimeout } from '@skep/io/timers';
@@ -16,7 +15,7 @@ import {
   setBackupPlan,
   setSecondaryDestination,
   setStackBackupPlan,
-} from '@skep/orchestrator/control/backup';
+} from '@skep/orchestrator/features/backups/backup';
 import type { WriteTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

@@ -1,11 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane, UpdateContext } from '@skep/controlplane';
 import { withTimeout } from '@skep/io/timers';
 import { defined, type Clock } from '@skep/kernel';
 import { destinationsOf } from '@skep/orchestrator';
-import { requireBackupPlan } from '@skep/orchestrator/control/backup';
+import { requireBackupPlan } from '@skep/orchestrator/features/backups/backup';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { toUpdateContext } from '../../audit/writer.ts';

@@ -4,7 +4,7 @@ import { Controller, Inject } from '@nestjs/common';
 import type { BackupView, RequestOf, UnlockKeyView } from '@skep/contract';
 import { replaceUnlockKey, type ControlPlane } from '@skep/controlplane';
 import type { Clock, RandomBytes } from '@skep/kernel';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer } from '../../audit/writer.ts';

@@ -1,12 +1,11 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { CertificateSettingsView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { dnsProgramOf, readCertificates, type CertificateNetwork } from '@skep/controlplane/certificates';
 import { defined, type Clock } from '@skep/kernel';
 import type { CertificateSettings, DnsProvider } from '@skep/model';
 import { certificateConfigOf } from '@skep/orchestrator';
-import { updateCertificateSettings } from '@skep/orchestrator/control/certificate';
+import { updateCertificateSettings } from '@skep/orchestrator/features/certificates/certificate';
 
 import { HostsService } from '../../agents/hosts.service.ts';
 import { Writer } from '../../audit/writer.ts';

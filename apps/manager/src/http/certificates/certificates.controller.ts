@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { CertificateView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { lacksIntermediates, readBundle } from '@skep/controlplane/certificates';
@@ -11,7 +10,7 @@ import {
   renewCertificate,
   resolveCertificate,
   uploadCertificate,
-} from '@skep/orchestrator/control/certificate';
+} from '@skep/orchestrator/features/certificates/certificate';
 
 import { Writer } from '../../audit/writer.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';

@@ -10,8 +10,8 @@ import {
   resumeCaRotation,
   rotateCa,
   type CaRotationEnv,
-} from '@skep/orchestrator/control/ca-rotation';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+} from '@skep/orchestrator/admin/cluster/ca-rotation';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 
 import { Writer } from '../../audit/writer.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';

@@ -13,8 +13,8 @@ import {
   logSettingsOf,
 } from '@skep/model';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
-import { rotateNetworkKeys, updateCluster } from '@skep/orchestrator/control/cluster';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { rotateNetworkKeys, updateCluster } from '@skep/orchestrator/admin/cluster/cluster';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import type { z } from 'zod';
 
 import { AuditLog } from '../../audit/audit-log.ts';

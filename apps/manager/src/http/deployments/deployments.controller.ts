@@ -1,12 +1,11 @@
 import { Controller, Inject, type StreamableFile } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { serviceResult } from '@skep/controlplane/deployments';
 import type { Clock } from '@skep/kernel';
 import type { Deployment } from '@skep/model';
-import { deploymentsOfService, resolveDeployment } from '@skep/orchestrator/control/deployments/find';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { deploymentsOfService, resolveDeployment } from '@skep/orchestrator/core/commands/deployments';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
 
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { Handles, Input } from '../../request/endpoint.decorator.ts';

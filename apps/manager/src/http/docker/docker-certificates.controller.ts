@@ -1,19 +1,18 @@
 import { X509Certificate, hash } from 'node:crypto';
 
 import { Controller, Inject } from '@nestjs/common';
-
 import { roleHolds, type DockerCertificateView, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
 import { issueDockerClient } from '@skep/controlplane/certificates';
 import { SwarmError, defined, type Clock } from '@skep/kernel';
 import type { ApiToken } from '@skep/model';
-import { removeApiToken, tokensOwnedBy } from '@skep/orchestrator/control/access';
+import { removeApiToken, tokensOwnedBy } from '@skep/orchestrator/admin/access/access';
 import {
   addClientCertificate,
   isCurrentCertificate,
   requireDockerListener,
-} from '@skep/orchestrator/control/docker-listener';
+} from '@skep/orchestrator/admin/access/docker-listener';
 import type { ReadTx } from '@skep/store';
 
 import { grantsOf } from '../../access/authorization.ts';

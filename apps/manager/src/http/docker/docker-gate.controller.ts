@@ -1,7 +1,4 @@
 import { Controller, Get, Inject, Post, Req } from '@nestjs/common';
-import type { Request } from 'express';
-import { z } from 'zod';
-
 import {
   DOCKER_GATE_PATHS,
   DockerAccessRequest,
@@ -12,8 +9,10 @@ import {
 import type { ControlPlane } from '@skep/controlplane';
 import { issueDockerServer } from '@skep/controlplane/certificates';
 import { SwarmError, isWithinLast, type Clock } from '@skep/kernel';
-import { activeDockerListener, requireDockerListener } from '@skep/orchestrator/control/docker-listener';
+import { activeDockerListener, requireDockerListener } from '@skep/orchestrator/admin/access/docker-listener';
 import { completeState, hasProjects, type ReadTx } from '@skep/store';
+import type { Request } from 'express';
+import { z } from 'zod';
 
 import { admit, type Admission } from '../../access/admit.ts';
 import { authorize, permissionsOfPrincipal } from '../../access/authorization.ts';

@@ -11,8 +11,8 @@ import {
   activeDockerListener,
   rotateDockerCa,
   updateDockerListener,
-} from '@skep/orchestrator/control/docker-listener';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+} from '@skep/orchestrator/admin/access/docker-listener';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

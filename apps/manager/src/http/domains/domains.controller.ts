@@ -1,10 +1,9 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { DomainView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
-import { updateProxy } from '@skep/orchestrator/control/proxy';
+import { updateProxy } from '@skep/orchestrator/features/routes/proxy';
 import type { Reader } from '@skep/reasons';
 
 import { Writer } from '../../audit/writer.ts';

@@ -6,8 +6,8 @@ import { floatingIpStateOf } from '@skep/health';
 import { defined, type RandomBytes } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
 import type { FloatingIp, FloatingIpHook } from '@skep/model/floating-ip';
-import { removeFloatingIp, setFloatingIp } from '@skep/orchestrator/control/floating-ip';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
+import { removeFloatingIp, setFloatingIp } from '@skep/orchestrator/features/floating-ip/floating-ip';
 import type { Reader } from '@skep/reasons';
 
 import { Writer } from '../../audit/writer.ts';

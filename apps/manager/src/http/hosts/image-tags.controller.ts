@@ -1,8 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
 
 import { unusedRegistries } from '../../access/loopback.ts';
 import { HostsService } from '../../agents/hosts.service.ts';

@@ -2,7 +2,7 @@ import { hasNeededDigest, neededImages } from '@skep/controlplane';
 import { unpackTexts } from '@skep/controlplane/stacks';
 import { imagesOf, liveSpecs, retainedSpecs } from '@skep/model';
 import { goodStackRevisions } from '@skep/orchestrator';
-import { describeSchedule } from '@skep/orchestrator/control/schedule';
+import { describeSchedule } from '@skep/orchestrator/features/schedules/schedule';
 import type { ReadTx } from '@skep/store';
 import type { HostImage } from '@skep/wire';
 

@@ -1,11 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { MissingNode, Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import { imagesOf, volumeIdOf, liveSpecs } from '@skep/model';
 import { volumeNeeds } from '@skep/orchestrator';
-import { notFound } from '@skep/orchestrator/control/resolve';
+import { notFound } from '@skep/orchestrator/core/commands/resolve';
 import { canSee, hideNames } from '@skep/store';
 import type { HostResponse, HostRequest } from '@skep/wire';
 

@@ -1,9 +1,8 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { NetworkView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
-import { resolveNetwork } from '@skep/orchestrator/control/resolve';
+import { resolveNetwork } from '@skep/orchestrator/core/commands/resolve';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/features/networks/network';
 
 import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';

@@ -1,16 +1,15 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import { roleHolds, type NodeView, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane, UpdateContext, EventDraft } from '@skep/controlplane';
 import { coded, type AuditDetail } from '@skep/controlplane/audit';
 import { SwarmError, mergePatch } from '@skep/kernel';
 import { NodeSpec, failoverSettingsOf, type Node, type NodeRole } from '@skep/model';
 import { systemReservedOn } from '@skep/model/system-reserved';
-import { assertVersion } from '@skep/orchestrator/control/env';
-import { updateNode } from '@skep/orchestrator/control/node';
-import { acceptClone } from '@skep/orchestrator/control/node-clones';
-import { exclusionWarnings } from '@skep/orchestrator/control/node-exclusions';
-import { failOverNodes } from '@skep/orchestrator/control/node-failover';
+import { updateNode } from '@skep/orchestrator/admin/nodes/node';
+import { acceptClone } from '@skep/orchestrator/admin/nodes/node-clones';
+import { exclusionWarnings } from '@skep/orchestrator/admin/nodes/node-exclusions';
+import { failOverNodes } from '@skep/orchestrator/admin/nodes/node-failover';
+import { assertVersion } from '@skep/orchestrator/core/commands/env';
 import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

@@ -4,8 +4,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { encryptCredentials } from '@skep/controlplane/notifications';
 import { SwarmError, defined, formatDurationMs, type RandomBytes } from '@skep/kernel';
 import type { Cluster, Heartbeat } from '@skep/model';
-import { removeHeartbeat, requireHeartbeat, setHeartbeat } from '@skep/orchestrator/control/heartbeat';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { removeHeartbeat, requireHeartbeat, setHeartbeat } from '@skep/orchestrator/admin/cluster/heartbeat';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer } from '../../audit/writer.ts';

@@ -4,8 +4,11 @@ import type { ControlPlane } from '@skep/controlplane';
 import type { NotificationLoop } from '@skep/controlplane/notifications';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { NotificationChannel } from '@skep/model';
-import { removeNotificationChannel, setNotificationChannel } from '@skep/orchestrator/control/notification';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import {
+  removeNotificationChannel,
+  setNotificationChannel,
+} from '@skep/orchestrator/admin/cluster/notification';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer } from '../../audit/writer.ts';

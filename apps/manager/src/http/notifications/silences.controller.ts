@@ -1,10 +1,9 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
 import { activeSilences, formatSilenceMatcher, type Silence } from '@skep/model';
-import { createSilence, removeSilence } from '@skep/orchestrator/control/silence';
+import { createSilence, removeSilence } from '@skep/orchestrator/admin/cluster/silence';
 
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';

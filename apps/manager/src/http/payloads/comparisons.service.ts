@@ -1,10 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded, detailFields } from '@skep/controlplane/audit';
 import { SwarmError, type Clock } from '@skep/kernel';
-import { resolvePayload } from '@skep/orchestrator/control/resolve';
+import { resolvePayload } from '@skep/orchestrator/core/commands/resolve';
 
 import { isSameSecret } from '../../access/credential.ts';
 import { AuditLog } from '../../audit/audit-log.ts';

@@ -1,5 +1,4 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { ConfigDataView, RequestOf, ResponseOf, SecretView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { changeEvent, coded, recordRevision } from '@skep/controlplane/audit';
@@ -9,14 +8,14 @@ import { SwarmError, defined, errorMessage, unwrap } from '@skep/kernel';
 import { DEFAULT_PROJECT, type Labels } from '@skep/model';
 import { readSetting } from '@skep/model/settings';
 import { VAULT_LABEL } from '@skep/model/vault';
-import { createPayload, removePayload, updatePayload } from '@skep/orchestrator/control/payload';
-import type { PayloadKind } from '@skep/orchestrator/control/payload-versions';
-import { resolvePayload } from '@skep/orchestrator/control/resolve';
+import type { PayloadKind } from '@skep/orchestrator/core/commands/payload-versions';
+import { resolvePayload } from '@skep/orchestrator/core/commands/resolve';
+import { createPayload, removePayload, updatePayload } from '@skep/orchestrator/features/payloads/payload';
 import {
   rotatePayload,
   servicesOnOldVersions,
   type RotatedPayload,
-} from '@skep/orchestrator/control/rotate-payload';
+} from '@skep/orchestrator/features/rotation/rotate-payload';
 import type { WriteTx } from '@skep/store';
 
 import { assertPermission } from '../../access/authorization.ts';

@@ -3,11 +3,16 @@ import type { RequestOf, ResponseOf, RoleBindingView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { qualifiedName, type RoleBinding, type Share } from '@skep/model';
-import { ownerNameOf } from '@skep/orchestrator/control/access';
-import { invalidField } from '@skep/orchestrator/control/env';
-import { requireProject } from '@skep/orchestrator/control/find-project';
-import { bindingsOf, removeBinding, setBinding, setShare } from '@skep/orchestrator/control/project-access';
-import { notFound, resolveApiToken } from '@skep/orchestrator/control/resolve';
+import { ownerNameOf } from '@skep/orchestrator/admin/access/access';
+import {
+  bindingsOf,
+  removeBinding,
+  setBinding,
+  setShare,
+} from '@skep/orchestrator/admin/projects/project-access';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
+import { requireProject } from '@skep/orchestrator/core/commands/find-project';
+import { notFound, resolveApiToken } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 
 import type { Principal } from '../../access/principal.ts';

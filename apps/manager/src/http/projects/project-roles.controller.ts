@@ -1,11 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import { PROJECT_ROLES, type ProjectRoleView, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import { Role, type CustomRole } from '@skep/model';
-import { invalidField } from '@skep/orchestrator/control/env';
-import { removeCustomRole, setCustomRole } from '@skep/orchestrator/control/project-access';
+import { removeCustomRole, setCustomRole } from '@skep/orchestrator/admin/projects/project-access';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
 import type { ReadTx } from '@skep/store';
 
 import { permissionsOfRole } from '../../access/grants.ts';

@@ -3,10 +3,10 @@ import type { ProjectView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import { DEFAULT_PROJECT, projectPrefix, type Project } from '@skep/model';
-import { removeApiToken } from '@skep/orchestrator/control/access';
-import { unshareCredentials } from '@skep/orchestrator/control/credentials';
-import { requireProject, updateProject } from '@skep/orchestrator/control/find-project';
-import { assertRemovable, createProject, removeProject } from '@skep/orchestrator/control/projects';
+import { removeApiToken } from '@skep/orchestrator/admin/access/access';
+import { assertRemovable, createProject, removeProject } from '@skep/orchestrator/admin/projects/projects';
+import { requireProject, updateProject } from '@skep/orchestrator/core/commands/find-project';
+import { unshareCredentials } from '@skep/orchestrator/features/images/credentials';
 import { projectOf, type ReadTx } from '@skep/store';
 
 import { grantsOf } from '../../access/authorization.ts';

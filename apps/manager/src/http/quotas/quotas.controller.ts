@@ -6,8 +6,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
 import { SwarmError, encodeCbor } from '@skep/kernel';
 import type { ProjectQuota } from '@skep/model';
-import { requireProject } from '@skep/orchestrator/control/find-project';
-import { quotaStatusOf, setProjectQuota } from '@skep/orchestrator/control/quota';
+import { quotaStatusOf, setProjectQuota } from '@skep/orchestrator/admin/projects/quota';
+import { requireProject } from '@skep/orchestrator/core/commands/find-project';
 import type { ReadTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

@@ -1,10 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { ControlPlane } from '@skep/controlplane';
 import { limitConcurrency } from '@skep/io/concurrency';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { pinnedDigestOf, type Service } from '@skep/model';
-import { floatingTagsOf, pinFloatingTags } from '@skep/orchestrator/control/quota';
+import { floatingTagsOf, pinFloatingTags } from '@skep/orchestrator/admin/projects/quota';
 import { projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';

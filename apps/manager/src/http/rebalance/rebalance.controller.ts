@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
@@ -7,13 +6,13 @@ import { RebalanceController } from '@skep/controlplane/rebalance';
 import { defined } from '@skep/kernel';
 import type { RebalanceRun, RebalanceSettings } from '@skep/model/rebalance';
 import { blockingFailures, rebalanceStateOf, recentStarts } from '@skep/orchestrator';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
 import {
   cancelRebalance,
   previewRebalance,
   startRebalance,
   updateRebalanceSettings,
-} from '@skep/orchestrator/control/rebalance';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+} from '@skep/orchestrator/features/rebalance/rebalance';
 import { canSee, completeState, isFiltered, type ReadTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

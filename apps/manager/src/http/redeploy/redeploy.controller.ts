@@ -1,11 +1,10 @@
 import { Controller, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
-import type { Request } from 'express';
-
 import { API_PREFIX, RedeployQuery, RedeployResult, parseMessage } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { assert } from '@skep/kernel';
-import { invalidField } from '@skep/orchestrator/control/env';
-import { webhookOf } from '@skep/orchestrator/control/service-webhook';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
+import { webhookOf } from '@skep/orchestrator/features/redeploy/service-webhook';
+import type { Request } from 'express';
 
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';

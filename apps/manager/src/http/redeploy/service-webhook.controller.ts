@@ -1,16 +1,15 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import { API_PREFIX, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { RandomBytes } from '@skep/kernel';
 import type { Service } from '@skep/model';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
 import {
   createWebhook,
   removeWebhook,
   requireWebhook,
   rotateWebhook,
-} from '@skep/orchestrator/control/service-webhook';
+} from '@skep/orchestrator/features/redeploy/service-webhook';
 import type { WriteTx } from '@skep/store';
 
 import { specTarget } from '../../audit/targets.ts';

@@ -1,10 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { ControlPlane } from '@skep/controlplane';
 import type { RedeployImages } from '@skep/controlplane/redeploy';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { pinnedDigestOf, type Service } from '@skep/model';
-import type { RunningImages } from '@skep/orchestrator/control/redeploy';
+import type { RunningImages } from '@skep/orchestrator/features/redeploy/redeploy';
 
 import { HostsService, unavailableReason } from '../../agents/hosts.service.ts';
 import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';

@@ -1,12 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { RedeployResult } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { commitRedeploy, planRedeploy, redeployChange } from '@skep/controlplane/redeploy';
 import { SwarmError, defined, isSwarmError, type Clock } from '@skep/kernel';
 import { taggedNameOf, type Service, type ServiceWebhook } from '@skep/model';
-import { assertNotQuarantined } from '@skep/orchestrator/control/quarantined-service';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
+import { assertNotQuarantined } from '@skep/orchestrator/features/releases/quarantined-service';
 import type { ReadTx } from '@skep/store';
 
 import { authorize } from '../../access/authorization.ts';

@@ -1,10 +1,12 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RegistryLoginView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Login } from '@skep/model';
-import { removeRegistryCredentials, setRegistryCredentials } from '@skep/orchestrator/control/credentials';
+import {
+  removeRegistryCredentials,
+  setRegistryCredentials,
+} from '@skep/orchestrator/features/images/credentials';
 
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';

@@ -1,11 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { ResponseOf, SopsKeysView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { sopsSeedsOf, toSopsIdentity } from '@skep/controlplane/stacks';
 import type { RandomBytes } from '@skep/kernel';
 import { DEFAULT_PROJECT } from '@skep/model';
-import { retireSopsKeys, rotateSopsKey } from '@skep/orchestrator/control/secret-sources';
+import { retireSopsKeys, rotateSopsKey } from '@skep/orchestrator/features/rotation/secret-sources';
 import type { WriteTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

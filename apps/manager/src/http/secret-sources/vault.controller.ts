@@ -6,8 +6,8 @@ import { VaultReader, VaultSession, VaultSyncController, sendJson } from '@skep/
 import { SwarmError, defined, isSwarmError, present, type RandomBytes } from '@skep/kernel';
 import { DEFAULT_PROJECT } from '@skep/model';
 import type { VaultConnection, VaultSettings } from '@skep/model/vault';
-import { requireProject } from '@skep/orchestrator/control/find-project';
-import { setVault, vaultSecrets } from '@skep/orchestrator/control/secret-sources';
+import { requireProject } from '@skep/orchestrator/core/commands/find-project';
+import { setVault, vaultSecrets } from '@skep/orchestrator/features/rotation/secret-sources';
 
 import { Writer } from '../../audit/writer.ts';
 import { Duties } from '../../core/duties.ts';

@@ -1,11 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError } from '@skep/kernel';
 import { taggedNameOf, type Service, type Task } from '@skep/model';
-import { resolveService } from '@skep/orchestrator/control/resolve';
-import { withImage } from '@skep/orchestrator/control/service';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
+import { withImage } from '@skep/orchestrator/features/services/service';
 import type { ReadTx } from '@skep/store';
 
 import { HostsService, unavailableReason } from '../../agents/hosts.service.ts';

@@ -1,16 +1,15 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { Service } from '@skep/model';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
 import {
   cancelRun,
   describeSchedule,
   resumeSchedule,
   runNow,
   suspendSchedule,
-} from '@skep/orchestrator/control/schedule';
+} from '@skep/orchestrator/features/schedules/schedule';
 import type { WriteTx } from '@skep/store';
 
 import { specTarget } from '../../audit/targets.ts';

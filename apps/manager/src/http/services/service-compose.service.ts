@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { Inject, Injectable } from '@nestjs/common';
-
 import { stackOfOne } from '@skep/compose';
 import { mask, type FieldProblem, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
@@ -15,8 +14,8 @@ import {
   type ParsedCompose,
 } from '@skep/controlplane/stacks';
 import { ServiceSpec, type Service } from '@skep/model';
-import { qualifyServiceSpec } from '@skep/orchestrator/control/project-names';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
+import { qualifyServiceSpec } from '@skep/orchestrator/features/references/project-names';
 import { completeState, projectOf } from '@skep/store';
 
 import { CONTROL_PLANE } from '../../core/tokens.ts';

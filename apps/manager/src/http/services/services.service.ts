@@ -1,5 +1,4 @@
 import { Inject, Injectable, type StreamableFile } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf, ServiceView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import {
@@ -29,11 +28,11 @@ import {
   type Service,
 } from '@skep/model';
 import { imageDigestOf, keptRestrictionWarnings } from '@skep/orchestrator';
-import { ignoredReplicasWarnings } from '@skep/orchestrator/control/autoscale';
-import { setServiceCredentials } from '@skep/orchestrator/control/credentials';
-import { qualifyServiceSpec } from '@skep/orchestrator/control/project-names';
-import { resolveService } from '@skep/orchestrator/control/resolve';
-import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
+import { ignoredReplicasWarnings } from '@skep/orchestrator/features/autoscale/autoscale';
+import { setServiceCredentials } from '@skep/orchestrator/features/images/credentials';
+import { qualifyServiceSpec } from '@skep/orchestrator/features/references/project-names';
+import { pauseRollout, resumeRollout } from '@skep/orchestrator/features/rollouts/rollout';
 import {
   createService,
   removeService,
@@ -42,8 +41,8 @@ import {
   scaleService,
   updateService,
   type UpdateServiceInput,
-} from '@skep/orchestrator/control/service';
-import { assertNoSidecars } from '@skep/orchestrator/control/sidecar-checks';
+} from '@skep/orchestrator/features/services/service';
+import { assertNoSidecars } from '@skep/orchestrator/features/sidecars/sidecar-checks';
 import { type Reader } from '@skep/reasons';
 import { completeState, projectOf, type WriteTx } from '@skep/store';
 

@@ -1,11 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { SleepController } from '@skep/controlplane/sleep';
 import type { Service } from '@skep/model';
-import { resolveService } from '@skep/orchestrator/control/resolve';
-import { wakeService } from '@skep/orchestrator/control/sleep';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
+import { wakeService } from '@skep/orchestrator/features/sleep/sleep';
 
 import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';

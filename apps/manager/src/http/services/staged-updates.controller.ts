@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf, StagedUpdateView } from '@skep/contract';
 import { ControllerLoop, type ControlPlane, type EventDraft } from '@skep/controlplane';
 import { CanaryController } from '@skep/controlplane/canary';
@@ -9,8 +8,8 @@ import { isReadyTask } from '@skep/model/readiness-check';
 import { FULL_WEIGHT, trialReplicasOf } from '@skep/model/staged-update';
 import { updateStrategyOf } from '@skep/model/update-strategy';
 import type { RevisionTraffic } from '@skep/orchestrator';
-import { resolveService } from '@skep/orchestrator/control/resolve';
-import { promoteUpdate } from '@skep/orchestrator/control/staged-update';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
+import { promoteUpdate } from '@skep/orchestrator/features/canary/staged-update';
 import type { ReadTx } from '@skep/store';
 
 import { specTarget } from '../../audit/targets.ts';

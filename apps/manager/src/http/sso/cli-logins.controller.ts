@@ -1,6 +1,4 @@
 import { Controller, Inject, Req } from '@nestjs/common';
-import type { Request } from 'express';
-
 import type { CliLoginView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
@@ -11,7 +9,8 @@ import {
   createApiToken,
   removeExpiredTokens,
   tokensOwnedBy,
-} from '@skep/orchestrator/control/access';
+} from '@skep/orchestrator/admin/access/access';
+import type { Request } from 'express';
 
 import { newCredential } from '../../access/credential.ts';
 import { AuditLog } from '../../audit/audit-log.ts';

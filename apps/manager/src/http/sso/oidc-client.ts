@@ -4,7 +4,7 @@ import type { EgressPolicy } from '@skep/controlplane/notifications';
 import { decryptSsoSecret, type Claims, type Refresh } from '@skep/controlplane/sso';
 import { SwarmError, isDeepEqual, isRecord } from '@skep/kernel';
 import type { SsoSettings } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import type * as OpenId from 'openid-client';
 
 import { CONTROL_PLANE, SSO_EGRESS } from '../../core/tokens.ts';

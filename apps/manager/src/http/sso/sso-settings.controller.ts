@@ -7,9 +7,9 @@ import { coded } from '@skep/controlplane/audit';
 import { encryptSsoSecret } from '@skep/controlplane/sso';
 import type { RandomBytes } from '@skep/kernel';
 import type { SsoSettings } from '@skep/model';
-import { invalidField } from '@skep/orchestrator/control/env';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
-import { removeSso, requireSso, setSso } from '@skep/orchestrator/control/sso-settings';
+import { removeSso, requireSso, setSso } from '@skep/orchestrator/admin/access/sso-settings';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer } from '../../audit/writer.ts';

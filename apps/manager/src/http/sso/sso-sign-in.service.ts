@@ -4,9 +4,9 @@ import type { ControlPlane } from '@skep/controlplane';
 import { auditOfSsoChange, decryptSsoSecret, encryptSsoSecret, identityOf } from '@skep/controlplane/sso';
 import { SwarmError, isSwarmError, isWithinLast, type Clock, type RandomBytes } from '@skep/kernel';
 import type { SsoSettings, User } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
-import { requireSso } from '@skep/orchestrator/control/sso-settings';
-import { findSsoUser, signInSsoUser, type Confirmation } from '@skep/orchestrator/control/sso-users';
+import { requireSso } from '@skep/orchestrator/admin/access/sso-settings';
+import { findSsoUser, signInSsoUser, type Confirmation } from '@skep/orchestrator/admin/access/sso-users';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import { z } from 'zod';
 
 import { newCredential } from '../../access/credential.ts';

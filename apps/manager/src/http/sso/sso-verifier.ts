@@ -1,10 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import type { ControlPlane } from '@skep/controlplane';
 import { ssoLoop, type SsoLoop } from '@skep/controlplane/sso';
 import { defined, errorMessage, type Clock, type RandomBytes } from '@skep/kernel';
 import type { SsoSettings, SsoStatus } from '@skep/model';
-import { countUnverifiableUsers } from '@skep/orchestrator/control/sso-users';
+import { countUnverifiableUsers } from '@skep/orchestrator/admin/access/sso-users';
 
 import { Duties } from '../../core/duties.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';

@@ -3,7 +3,7 @@ import { forgeRepositoryOf, type ForgeRepository } from '@skep/controlplane/forg
 import { requestedVariables } from '@skep/controlplane/gitops';
 import { defined, isDeepEqual } from '@skep/kernel';
 import { PREVIEW_DEFAULTS, PreviewOptions, type StackGit } from '@skep/model';
-import { invalidField } from '@skep/orchestrator/control/env';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
 
 import { validateValue } from '../../request/validate.ts';
 

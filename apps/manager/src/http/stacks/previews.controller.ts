@@ -14,9 +14,11 @@ import {
   type RandomBytes,
 } from '@skep/kernel';
 import type { Preview, PreviewOptions, PreviewSettings, StackGit } from '@skep/model';
-import { invalidField } from '@skep/orchestrator/control/env';
-import { findProject } from '@skep/orchestrator/control/find-project';
-import { PREVIEW_USER, generatedPasswordOf } from '@skep/orchestrator/control/previews/preview-access';
+import { createProject } from '@skep/orchestrator/admin/projects/projects';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
+import { findProject } from '@skep/orchestrator/core/commands/find-project';
+import { resolveStack } from '@skep/orchestrator/core/commands/resolve';
+import { PREVIEW_USER, generatedPasswordOf } from '@skep/orchestrator/features/previews/preview-access';
 import {
   approvePreview,
   assertPreviewOptions,
@@ -24,10 +26,8 @@ import {
   removePreview,
   setPreviewSettings,
   type PreviewTarget,
-} from '@skep/orchestrator/control/previews/preview-commands';
-import { createProject } from '@skep/orchestrator/control/projects';
-import { resolveStack } from '@skep/orchestrator/control/resolve';
-import { requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
+} from '@skep/orchestrator/features/previews/preview-commands';
+import { requireStackGit } from '@skep/orchestrator/features/stacks/stack-git';
 import { completeState, type ReadTx, type WriteTx } from '@skep/store';
 
 import { assertPermission, grantsOf } from '../../access/authorization.ts';

@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { Plan, RequestOf, ResponseOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import {
@@ -12,9 +11,9 @@ import {
 import type { DeployResult } from '@skep/controlplane/stacks';
 import { SwarmError, defined, toErrorRecord, type Clock, type RandomBytes } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
-import { currentGitDeployment } from '@skep/orchestrator/control/deployments/find';
-import { resolveStack } from '@skep/orchestrator/control/resolve';
-import { changeStackGit, requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
+import { currentGitDeployment } from '@skep/orchestrator/core/commands/deployments';
+import { resolveStack } from '@skep/orchestrator/core/commands/resolve';
+import { changeStackGit, requireStackGit } from '@skep/orchestrator/features/stacks/stack-git';
 
 import { isSameCredential } from '../../access/principal.ts';
 import { Writer } from '../../audit/writer.ts';

@@ -1,15 +1,14 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf, StackMovePlan, StackMoveView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { checkMove, dryRun } from '@skep/controlplane/stacks';
 import { defined } from '@skep/kernel';
 import type { StackMove } from '@skep/model';
 import { VolumeIndex, transfersOf } from '@skep/orchestrator';
-import { moveOf } from '@skep/orchestrator/control/stack-move/find-move';
-import { cancelStackMove, startStackMove } from '@skep/orchestrator/control/stack-move/move-steps';
-import { moveWarnings } from '@skep/orchestrator/control/stack-move/move-warnings';
-import type { MovePlan } from '@skep/orchestrator/control/stack-move/plan-move';
+import { moveOf } from '@skep/orchestrator/core/commands/find-move';
+import { cancelStackMove, startStackMove } from '@skep/orchestrator/features/stack-move/move-steps';
+import { moveWarnings } from '@skep/orchestrator/features/stack-move/move-warnings';
+import type { MovePlan } from '@skep/orchestrator/features/stack-move/plan-move';
 import { completeState, type ReadTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

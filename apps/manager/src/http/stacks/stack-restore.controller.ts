@@ -1,21 +1,20 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf, StackRestorePlan, StackRestoreView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { dryRun } from '@skep/controlplane/stacks';
 import { defined } from '@skep/kernel';
 import type { ServiceSpec, StackRestore } from '@skep/model';
 import { VolumeIndex, nodeTitle, transfersOf } from '@skep/orchestrator';
-import { admit } from '@skep/orchestrator/control/quota';
-import { applyDefinition } from '@skep/orchestrator/control/stack-restore/apply-definition';
-import { newestStackBackup } from '@skep/orchestrator/control/stack-restore/choose-backup';
-import { restoreOf } from '@skep/orchestrator/control/stack-restore/hold';
-import { cancelStackRestore } from '@skep/orchestrator/control/stack-restore/restore-steps';
+import { admit } from '@skep/orchestrator/admin/projects/quota';
+import { restoreOf } from '@skep/orchestrator/core/commands/restore-hold';
+import { applyDefinition } from '@skep/orchestrator/features/stack-restore/apply-definition';
+import { newestStackBackup } from '@skep/orchestrator/features/stack-restore/choose-backup';
+import { cancelStackRestore } from '@skep/orchestrator/features/stack-restore/restore-steps';
 import {
   startStackRestore,
   type StartedRestore,
-} from '@skep/orchestrator/control/stack-restore/start-restore';
-import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
+} from '@skep/orchestrator/features/stack-restore/start-restore';
+import { objectsOfStack } from '@skep/orchestrator/features/stacks/stack';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

@@ -1,8 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import { unquarantineStack } from '@skep/orchestrator/control/stacks/stack-quarantine';
-import { startStack, stopStack, type StackBatch } from '@skep/orchestrator/control/stacks/stack-stop';
+import { unquarantineStack } from '@skep/orchestrator/features/stacks/stack-quarantine';
+import { startStack, stopStack, type StackBatch } from '@skep/orchestrator/features/stacks/stack-stop';
 import type { WriteTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

@@ -1,13 +1,12 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { Plan, RequestOf, ResponseOf, StackView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { ServicePlanner, StackDeployer } from '@skep/controlplane/stacks';
 import type { Clock } from '@skep/kernel';
 import type { Service, Stack } from '@skep/model';
-import { currentDeployment } from '@skep/orchestrator/control/deployments/find';
-import { resolveStack } from '@skep/orchestrator/control/resolve';
-import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
+import { currentDeployment } from '@skep/orchestrator/core/commands/deployments';
+import { resolveStack } from '@skep/orchestrator/core/commands/resolve';
+import { STACK_LABEL } from '@skep/orchestrator/features/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
 import { assertPermission } from '../../access/authorization.ts';

@@ -1,5 +1,4 @@
 import { Controller, Inject, type OnApplicationShutdown } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf, TemplateRepositoryView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { TemplateCatalog, parseGitAddress } from '@skep/controlplane/gitops';
@@ -11,7 +10,7 @@ import {
   removeTemplateRepository,
   requireTemplateRepository,
   templateRepositoriesOf,
-} from '@skep/orchestrator/control/template-repositories';
+} from '@skep/orchestrator/admin/cluster/template-repositories';
 import { canSee } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

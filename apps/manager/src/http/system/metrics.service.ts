@@ -1,16 +1,15 @@
 import { statfs } from 'node:fs/promises';
 
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
-import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client';
-
 import type { HealthView } from '@skep/contract';
 import { certificateExpiryMs, type ControlPlane, type ControlPlaneStatus } from '@skep/controlplane';
 import { Mutex } from '@skep/io/concurrency';
 import { ERROR_CODES, isFromFuture, type Clock } from '@skep/kernel';
 import { usedCertificates } from '@skep/orchestrator';
 import type { SetReports } from '@skep/orchestrator';
-import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
+import { caRotationProgress } from '@skep/orchestrator/admin/cluster/ca-rotation';
 import type { ReadTx } from '@skep/store';
+import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client';
 
 import type { Principal } from '../../access/principal.ts';
 import type { ManagerConfig } from '../../core/config.ts';

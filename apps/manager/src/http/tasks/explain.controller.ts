@@ -1,11 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import { type ExplainView, type RequestOf } from '@skep/contract';
 import { serviceSummary, type ControlPlane } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
 import { failoverSettingsOf, slotOrNodeOf, type Task } from '@skep/model';
 import { fitsOf, hasLocalData } from '@skep/orchestrator';
-import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
+import { resolveService, resolveTask } from '@skep/orchestrator/core/commands/resolve';
 import {
   dataPathReasons,
   exitMeaning,

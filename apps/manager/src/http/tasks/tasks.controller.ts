@@ -4,7 +4,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { isSwarmError, type Clock } from '@skep/kernel';
 import { shownDesiredState, type Task } from '@skep/model';
 import { isTaskCurrent } from '@skep/orchestrator';
-import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
+import { resolveService, resolveTask } from '@skep/orchestrator/core/commands/resolve';
 import { taskFacts, taskProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

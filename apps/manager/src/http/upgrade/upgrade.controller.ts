@@ -1,5 +1,4 @@
 import { Controller, Inject } from '@nestjs/common';
-
 import type { RequestOf, ResponseOf, UpgradeView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
@@ -11,7 +10,7 @@ import {
   planClusterUpgrade,
   resumeUpgrade,
   latestUpgrade,
-} from '@skep/orchestrator/control/upgrade';
+} from '@skep/orchestrator/admin/upgrades/upgrade';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

@@ -1,6 +1,6 @@
 import type { EventView } from '@skep/contract';
 import type { Deployment } from '@skep/model';
-import { deploymentsOfService } from '@skep/orchestrator/control/deployments/find';
+import { deploymentsOfService } from '@skep/orchestrator/core/commands/deployments';
 import type { ReadTx } from '@skep/store';
 
 /**

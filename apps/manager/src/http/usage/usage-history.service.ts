@@ -1,5 +1,4 @@
 import { Inject, Injectable } from '@nestjs/common';
-
 import {
   USAGE_HISTORY_MAX_MS,
   type RequestOf,
@@ -17,7 +16,7 @@ import {
 import { SwarmError, defined, errorMessage, type Clock } from '@skep/kernel';
 import { routeIdOf } from '@skep/model';
 import { servedRoutesOf } from '@skep/orchestrator';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
 import type { Logger } from 'pino';
 
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';

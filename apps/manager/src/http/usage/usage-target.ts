@@ -3,7 +3,7 @@ import { CLUSTER_SERIES_ID } from '@skep/controlplane/usage-history';
 import { SwarmError, defined } from '@skep/kernel';
 import { formatDomain, routeIdOf, type Node, type Task } from '@skep/model';
 import { routeOwnersOf } from '@skep/orchestrator';
-import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
+import { resolveService, resolveTask } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { findNode, nodeName, taskName } from '../../core/lookup.ts';

@@ -1,6 +1,6 @@
 import type { RequestOf, UsageTrend, UsageTrendsView } from '@skep/contract';
 import { CLUSTER_SERIES_ID, type UsageHistory, type UsageKind } from '@skep/controlplane/usage-history';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../core/lookup.ts';

@@ -5,13 +5,13 @@ import { coded } from '@skep/controlplane/audit';
 import { defined } from '@skep/kernel';
 import type { Volume } from '@skep/model';
 import { VolumeIndex, isFailoverEnabled } from '@skep/orchestrator';
-import { resolveService } from '@skep/orchestrator/control/resolve';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
 import {
   copiesOnNode,
   copyToForget,
   forgetVolume,
   useVolume,
-} from '@skep/orchestrator/control/volumes/volume';
+} from '@skep/orchestrator/features/volumes/volume';
 import type { ReadTx } from '@skep/store';
 
 import { HostsService } from '../../agents/hosts.service.ts';

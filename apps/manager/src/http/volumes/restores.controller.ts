@@ -6,8 +6,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { dryRun } from '@skep/controlplane/stacks';
 import { ERROR_CODES, SwarmError } from '@skep/kernel';
 import { isTransferActive, type VolumeTransfer } from '@skep/model';
-import { endRecovery } from '@skep/orchestrator/control/volumes/volume';
-import { recoverVolumes, restoreVolume } from '@skep/orchestrator/control/volumes/volume-restore';
+import { endRecovery } from '@skep/orchestrator/features/volumes/volume';
+import { recoverVolumes, restoreVolume } from '@skep/orchestrator/features/volumes/volume-restore';
 import type { WriteTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';

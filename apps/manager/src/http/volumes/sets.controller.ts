@@ -2,7 +2,7 @@ import { Controller, Inject } from '@nestjs/common';
 import type { RequestOf, ResponseOf, VolumeTransferView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { VolumeIndex } from '@skep/orchestrator';
-import { promoteVolume } from '@skep/orchestrator/control/volumes/volume-promote';
+import { promoteVolume } from '@skep/orchestrator/features/volumes/volume-promote';
 import { formatStateTime, type Reader } from '@skep/reasons';
 
 import { Writer } from '../../audit/writer.ts';

@@ -8,7 +8,7 @@ import {
   moveNodeVolumes,
   moveVolume,
   resolveTransfer,
-} from '@skep/orchestrator/control/volumes/volume-transfer';
+} from '@skep/orchestrator/features/volumes/volume-transfer';
 
 import { assertPermission } from '../../access/authorization.ts';
 import { Writer } from '../../audit/writer.ts';

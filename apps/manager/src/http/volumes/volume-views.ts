@@ -17,7 +17,7 @@ import {
   setOf,
   type BackedUpVolume,
 } from '@skep/orchestrator';
-import type { StartedTransfers } from '@skep/orchestrator/control/volumes/volume-transfer';
+import type { StartedTransfers } from '@skep/orchestrator/features/volumes/volume-transfer';
 import type { ReadTx } from '@skep/store';
 
 export const nodeFields = (tx: ReadTx, nodeId: string): VolumeTransferView['to'] => ({

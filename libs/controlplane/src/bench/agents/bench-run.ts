@@ -2,8 +2,8 @@ import { MessageChannel, Worker } from 'node:worker_threads';
 
 import { pollUntil } from '@skep/io/timers';
 import { DEFAULT_CLUSTER_SETTINGS, defaultClusterSpec, type ServiceSpec, type Task } from '@skep/model';
-import { createCluster } from '@skep/orchestrator/control/cluster';
-import { createService } from '@skep/orchestrator/control/service';
+import { createCluster } from '@skep/orchestrator/admin/cluster/cluster';
+import { createService } from '@skep/orchestrator/features/services/service';
 
 import { BenchCore } from './bench-core.ts';
 import { TALLY, type FleetData, type FleetCommand } from './fleet-protocol.ts';

@@ -1,7 +1,7 @@
 import { sleep } from '@skep/io/timers';
 import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 import { STACK_LABEL, type ServiceSpec } from '@skep/model';
-import { createService } from '@skep/orchestrator/control/service';
+import { createService } from '@skep/orchestrator/features/services/service';
 
 import { HealthMonitor } from '../../features/health/health-monitor.ts';
 import { evaluateConditions } from '../../features/notifications/conditions.ts';

@@ -1,7 +1,7 @@
 import { sleep } from '@skep/io/timers';
 import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 import { SCHEDULE_LABELS, type ServiceSpec } from '@skep/model';
-import { createService, updateService } from '@skep/orchestrator/control/service';
+import { createService, updateService } from '@skep/orchestrator/features/services/service';
 
 import { BenchRun, until } from './bench-run.ts';
 import { threadCpuMs } from './thread-cpu.ts';

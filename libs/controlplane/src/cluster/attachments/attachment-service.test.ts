@@ -1,5 +1,5 @@
 import { allocateNetwork } from '@skep/orchestrator';
-import { createNetwork } from '@skep/orchestrator/control/network';
+import { createNetwork } from '@skep/orchestrator/features/networks/network';
 import type { WireContainer } from '@skep/wire';
 import { expect, test } from 'vitest';
 

@@ -1,7 +1,7 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { AddressAllocator } from '@skep/orchestrator';
-import { setAttachments, type AttachmentResult } from '@skep/orchestrator/control/attachment';
-import { resolveNetwork } from '@skep/orchestrator/control/resolve';
+import { resolveNetwork } from '@skep/orchestrator/core/commands/resolve';
+import { setAttachments, type AttachmentResult } from '@skep/orchestrator/features/networks/attachment';
 import {
   toWireError,
   type WireAttachmentResult,

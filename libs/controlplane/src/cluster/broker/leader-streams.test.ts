@@ -1,5 +1,5 @@
 import type { Task } from '@skep/model';
-import { createService } from '@skep/orchestrator/control/service';
+import { createService } from '@skep/orchestrator/features/services/service';
 import type { StreamOpen } from '@skep/wire';
 import { expect, test, vi } from 'vitest';
 

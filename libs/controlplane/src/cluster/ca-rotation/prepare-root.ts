@@ -4,7 +4,7 @@ import { connect, createServer } from 'node:tls';
 
 import { defined, errorMessage } from '@skep/kernel';
 import type { Cluster, ClusterCa } from '@skep/model';
-import { invalidField } from '@skep/orchestrator/control/env';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
 import { caDigest } from '@skep/wire';
 
 import { isMetadataAddress } from '../../transport/metadata-address.ts';

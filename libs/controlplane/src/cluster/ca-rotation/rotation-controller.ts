@@ -6,7 +6,7 @@ import {
   recordCaRotationResult,
   trustedRootsOf,
   type CaRotationEnv,
-} from '@skep/orchestrator/control/ca-rotation';
+} from '@skep/orchestrator/admin/cluster/ca-rotation';
 import type { AppliedEntry, WriteTx } from '@skep/store';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';

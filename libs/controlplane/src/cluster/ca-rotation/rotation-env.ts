@@ -1,5 +1,5 @@
 import type { RandomBytes } from '@skep/kernel';
-import type { CaRotationEnv } from '@skep/orchestrator/control/ca-rotation';
+import type { CaRotationEnv } from '@skep/orchestrator/admin/cluster/ca-rotation';
 import { newJoinToken } from '@skep/wire';
 
 import { channelKeyOf, historyKeyOf } from '../ca/derived-keys.ts';

@@ -8,9 +8,9 @@ import {
   type NodeRole,
 } from '@skep/model';
 import { assertOutsideOverlays } from '@skep/orchestrator';
-import { trustedRootsOf } from '@skep/orchestrator/control/ca-rotation';
-import { assertCanBecomeManager } from '@skep/orchestrator/control/cluster-version';
-import { encryptionProblemsOf } from '@skep/orchestrator/control/network-links';
+import { trustedRootsOf } from '@skep/orchestrator/admin/cluster/ca-rotation';
+import { assertCanBecomeManager } from '@skep/orchestrator/admin/upgrades/cluster-version';
+import { encryptionProblemsOf } from '@skep/orchestrator/features/networks/network-links';
 import type { ReadTx } from '@skep/store';
 import {
   UNSUPPORTED_AGENT,
@@ -20,11 +20,11 @@ import {
   type RpcResponse,
 } from '@skep/wire';
 import type { Logger } from 'pino';
-import { reachableAddresses } from './address-check.ts';
 
 import type { ChangesState } from '../../consensus/state/state-access.ts';
 import { reportedLevel, type Channel } from '../../transport/channel.ts';
 import { notLeader } from '../../transport/leader-errors.ts';
+import { reachableAddresses } from './address-check.ts';
 import { keyFingerprintOf, mayRenewExpired, type IssuedCertificate, roleOfToken } from './authority.ts';
 import { effectiveRole } from './effective-role.ts';
 import type { ClientCertificate } from './external-ca.ts';

@@ -4,10 +4,9 @@ import { X509Certificate, createPrivateKey, type KeyObject } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 
 import { X509Certificate as ParsedCertificate } from '@peculiar/x509';
-
 import { errorMessage, escapeLine, formatBytes } from '@skep/kernel';
 import { CERTIFICATE_BYTES_MAX, parseHostName, type CertificateBundle } from '@skep/model';
-import { invalidField } from '@skep/orchestrator/control/env';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
 
 const RSA_BITS_MIN = 2048;
 const CURVES: readonly string[] = ['prime256v1', 'secp384r1', 'secp521r1'];

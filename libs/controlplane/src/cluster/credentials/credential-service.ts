@@ -7,7 +7,7 @@ import {
   type Login,
   type RegistryCredentials,
 } from '@skep/model';
-import { credentialsFor } from '@skep/orchestrator/control/credentials';
+import { credentialsFor } from '@skep/orchestrator/features/images/credentials';
 import type { ReadTx } from '@skep/store';
 import type { RpcRequest, RpcResponse } from '@skep/wire';
 import type { Logger } from 'pino';

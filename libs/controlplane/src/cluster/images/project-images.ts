@@ -11,7 +11,7 @@ import {
   type Service,
   type ServiceSpec,
 } from '@skep/model';
-import { invalidField } from '@skep/orchestrator/control/env';
+import { invalidField } from '@skep/orchestrator/core/commands/env';
 import { hasProjects, imageScopeOf, projectOf, type ReadTx } from '@skep/store';
 import type { NodeImage } from '@skep/wire';
 

@@ -1,7 +1,6 @@
+import { createNetwork } from '@skep/orchestrator/features/networks/network';
+import { scaleService } from '@skep/orchestrator/features/services/service';
 import { expect, test } from 'vitest';
-
-import { createNetwork } from '@skep/orchestrator/control/network';
-import { scaleService } from '@skep/orchestrator/control/service';
 
 import { deploy, setUp } from './testing/cluster-helpers.ts';
 import { headlineOf } from './testing/headline.ts';

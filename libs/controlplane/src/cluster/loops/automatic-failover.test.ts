@@ -1,5 +1,3 @@
-import { expect, test } from 'vitest';
-
 import {
   FAILOVER_LABEL,
   MANAGER_LEVEL,
@@ -9,8 +7,9 @@ import {
   type ServiceSpec,
 } from '@skep/model';
 import { expireLease } from '@skep/orchestrator';
-import { removeNode } from '@skep/orchestrator/control/node';
-import { restartService, updateService } from '@skep/orchestrator/control/service';
+import { removeNode } from '@skep/orchestrator/admin/nodes/node';
+import { restartService, updateService } from '@skep/orchestrator/features/services/service';
+import { expect, test } from 'vitest';
 
 import { deploy, setUp } from './testing/cluster-helpers.ts';
 import { aSpec } from './testing/mini-cluster.ts';

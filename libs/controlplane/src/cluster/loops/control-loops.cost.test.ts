@@ -1,15 +1,15 @@
 import { STACK_LABEL, START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
 import { NodeSet } from '@skep/orchestrator';
-import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
-import { createPayload, removePayload } from '@skep/orchestrator/control/payload';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/features/networks/network';
+import { createPayload, removePayload } from '@skep/orchestrator/features/payloads/payload';
 import {
   createService,
   removeService,
   restartService,
   scaleService,
-} from '@skep/orchestrator/control/service';
-import { deployStack, removeStack } from '@skep/orchestrator/control/stacks/stack';
-import { stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+} from '@skep/orchestrator/features/services/service';
+import { deployStack, removeStack } from '@skep/orchestrator/features/stacks/stack';
+import { stopStack } from '@skep/orchestrator/features/stacks/stack-stop';
 import type { WriteTx } from '@skep/store';
 import { countReads, excessReads, type ReadCounts } from '@skep/store/testing';
 import { describe, expect, test, vi } from 'vitest';

@@ -1,13 +1,13 @@
 import { crashLoopOf, shownDesiredState, type ServiceSpec, type UpdateConfig } from '@skep/model';
+import { removeNode } from '@skep/orchestrator/admin/nodes/node';
 import { convergenceProblem } from '@skep/orchestrator/checkers';
-import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
-import { removeNode } from '@skep/orchestrator/control/node';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/features/networks/network';
 import {
   removeService,
   restartService,
   scaleService,
   updateService,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
 import { describe, expect, test } from 'vitest';
 
 import { deploy, nodesOf, setUp } from './testing/cluster-helpers.ts';

@@ -1,6 +1,6 @@
 import { backoffMs, type Clock, type Timers } from '@skep/kernel';
 import { AddressAllocator, ORPHAN_AFTER_MS } from '@skep/orchestrator';
-import { removeExpiredSessions } from '@skep/orchestrator/control/access';
+import { removeExpiredSessions } from '@skep/orchestrator/admin/access/access';
 import type { AppliedEntry, WriteTx } from '@skep/store';
 
 import type { LoopLog } from '../../consensus/leadership/controller.ts';

@@ -1,5 +1,5 @@
 import { START_AFTER_LABEL, type Service, type ServiceSpec, type Task } from '@skep/model';
-import { createService, rollbackService, updateService } from '@skep/orchestrator/control/service';
+import { createService, rollbackService, updateService } from '@skep/orchestrator/features/services/service';
 import { describe, expect, test } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';

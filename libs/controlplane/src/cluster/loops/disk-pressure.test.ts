@@ -1,7 +1,6 @@
-import { expect, test } from 'vitest';
-
 import type { ServiceSpec, Task } from '@skep/model';
-import { createService, rollbackService, updateService } from '@skep/orchestrator/control/service';
+import { createService, rollbackService, updateService } from '@skep/orchestrator/features/services/service';
+import { expect, test } from 'vitest';
 
 import { replaceConditions } from '../dispatcher/nodes/node-conditions.ts';
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';

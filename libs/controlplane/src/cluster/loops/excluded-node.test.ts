@@ -1,6 +1,6 @@
 import type { ServiceSpec, Task } from '@skep/model';
 import { convergenceProblem } from '@skep/orchestrator/checkers';
-import { updateService } from '@skep/orchestrator/control/service';
+import { updateService } from '@skep/orchestrator/features/services/service';
 import { describe, expect, test } from 'vitest';
 
 import { deploy, nodesOf, setUp } from './testing/cluster-helpers.ts';

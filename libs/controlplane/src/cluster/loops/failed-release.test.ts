@@ -1,14 +1,14 @@
 import { STACK_LABEL, rollbackTarget, type ServiceSpec, type TaskSpec } from '@skep/model';
-import { createNetwork } from '@skep/orchestrator/control/network';
-import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
+import { createNetwork } from '@skep/orchestrator/features/networks/network';
+import { pauseRollout, resumeRollout } from '@skep/orchestrator/features/rollouts/rollout';
 import {
   createService,
   rollbackService,
   scaleService,
   updateService,
   withImage,
-} from '@skep/orchestrator/control/service';
-import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+} from '@skep/orchestrator/features/services/service';
+import { startStack, stopStack } from '@skep/orchestrator/features/stacks/stack-stop';
 import { describe, expect, test } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';

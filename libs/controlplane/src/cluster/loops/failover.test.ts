@@ -1,5 +1,3 @@
-import { describe, expect, test } from 'vitest';
-
 import {
   AT_MOST_ONCE_LABEL,
   isLostTask,
@@ -14,7 +12,8 @@ import {
   scaleService,
   updateService,
   withImage,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
+import { describe, expect, test } from 'vitest';
 
 import { deploy, setUp } from './testing/cluster-helpers.ts';
 import { aSpec } from './testing/mini-cluster.ts';

@@ -1,9 +1,8 @@
-import { expect, test } from 'vitest';
-
 import type { ServiceSpec } from '@skep/model';
 import { NodeSet, forecastTasks } from '@skep/orchestrator';
-import { createService, updateService } from '@skep/orchestrator/control/service';
+import { createService, updateService } from '@skep/orchestrator/features/services/service';
 import type { WriteTx } from '@skep/store';
+import { expect, test } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 

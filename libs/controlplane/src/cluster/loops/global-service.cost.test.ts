@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '@skep/model';
-import { restartService } from '@skep/orchestrator/control/service';
+import { restartService } from '@skep/orchestrator/features/services/service';
 import { countReads } from '@skep/store/testing';
 import { expect, test } from 'vitest';
 

@@ -8,7 +8,7 @@ import {
   scaleService,
   updateService,
   withImage,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
 import type { Planned } from '@skep/store';
 import { expect, test } from 'vitest';
 

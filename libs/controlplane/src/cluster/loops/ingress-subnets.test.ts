@@ -1,8 +1,8 @@
+import { updateCluster } from '@skep/orchestrator/admin/cluster/cluster';
 import { checkUniqueAllocations } from '@skep/orchestrator/checkers';
-import { updateCluster } from '@skep/orchestrator/control/cluster';
-import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
-import { createService, updateService } from '@skep/orchestrator/control/service';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/features/networks/network';
+import { createService, updateService } from '@skep/orchestrator/features/services/service';
 import { expect, test } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';

@@ -1,6 +1,5 @@
+import { createService, updateService } from '@skep/orchestrator/features/services/service';
 import { expect, test } from 'vitest';
-
-import { createService, updateService } from '@skep/orchestrator/control/service';
 
 import { setUp } from './testing/cluster-helpers.ts';
 import { aSpec } from './testing/mini-cluster.ts';

@@ -1,5 +1,5 @@
 import { START_AFTER_LABEL, type RestartPolicy, type ServiceSpec } from '@skep/model';
-import { removeService, restartService } from '@skep/orchestrator/control/service';
+import { removeService, restartService } from '@skep/orchestrator/features/services/service';
 import { summarise, taskFacts } from '@skep/reasons';
 import { describe, expect, test } from 'vitest';
 

@@ -1,7 +1,6 @@
 import { until } from '@skep/kernel/testing';
+import { createService } from '@skep/orchestrator/features/services/service';
 import { afterEach, test } from 'vitest';
-
-import { createService } from '@skep/orchestrator/control/service';
 
 import type { UpdateContext } from '../../consensus/state/state-access.ts';
 import { FakeAgent } from '../../testing/fake-agent.ts';

@@ -1,13 +1,13 @@
 import { START_AFTER_LABEL, isTerminalState, type ServiceSpec, type Task, type Service } from '@skep/model';
 import { imageDigestOf, recordImageDigest } from '@skep/orchestrator';
-import { resumeRollout } from '@skep/orchestrator/control/rollout';
+import { resumeRollout } from '@skep/orchestrator/features/rollouts/rollout';
 import {
   removeService,
   restartService,
   rollbackService,
   scaleService,
   updateService,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
 import type { WriteTx } from '@skep/store';
 import { expect, test } from 'vitest';
 

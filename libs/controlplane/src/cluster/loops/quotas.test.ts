@@ -1,8 +1,7 @@
-import { expect, test } from 'vitest';
-
 import { type ProjectQuota, type ServiceSpec } from '@skep/model';
-import { quotaStatusOf } from '@skep/orchestrator/control/quota';
-import { createService, restartService, scaleService } from '@skep/orchestrator/control/service';
+import { quotaStatusOf } from '@skep/orchestrator/admin/projects/quota';
+import { createService, restartService, scaleService } from '@skep/orchestrator/features/services/service';
+import { expect, test } from 'vitest';
 
 import { MiniCluster } from './testing/mini-cluster.ts';
 

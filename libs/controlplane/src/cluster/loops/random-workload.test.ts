@@ -1,3 +1,7 @@
+import { Prng, isSwarmError } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
+import { isTerminalState, type ServiceSpec } from '@skep/model';
+import { NodeSet } from '@skep/orchestrator';
 import {
   SlotExclusivityChecker,
   UpdateParallelismChecker,
@@ -6,14 +10,7 @@ import {
   convergenceProblem,
   findAddressLeak,
 } from '@skep/orchestrator/checkers';
-import type { StoreEvent } from '@skep/store';
-import { describe, expect, test } from 'vitest';
-
-import { Prng, isSwarmError } from '@skep/kernel';
-import { testSize } from '@skep/kernel/testing';
-import { isTerminalState, type ServiceSpec } from '@skep/model';
-import { NodeSet } from '@skep/orchestrator';
-import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
+import { createNetwork, removeNetwork } from '@skep/orchestrator/features/networks/network';
 import {
   createService,
   removeService,
@@ -21,7 +18,9 @@ import {
   rollbackService,
   scaleService,
   updateService,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
+import type { StoreEvent } from '@skep/store';
+import { describe, expect, test } from 'vitest';
 
 import { MiniCluster } from './testing/mini-cluster.ts';
 import { WorkQueue } from './work-queue.ts';

@@ -1,7 +1,6 @@
-import { expect, test } from 'vitest';
-
 import { type ServiceSpec, type TaskStatus } from '@skep/model';
-import { updateService, withImage } from '@skep/orchestrator/control/service';
+import { updateService, withImage } from '@skep/orchestrator/features/services/service';
+import { expect, test } from 'vitest';
 
 import { deploy, setUp } from './testing/cluster-helpers.ts';
 import { aSpec } from './testing/mini-cluster.ts';

@@ -1,12 +1,15 @@
-import { describe, expect, test } from 'vitest';
-
 import { STACK_LABEL, isTerminalState } from '@skep/model';
 import type { TaskMove } from '@skep/model/rebalance';
 import { rebalanceStateOf } from '@skep/orchestrator';
-import { applyAutoscale } from '@skep/orchestrator/control/autoscale';
-import { advanceRebalance, cancelRebalance, startRebalance } from '@skep/orchestrator/control/rebalance';
-import { restartService, rollbackService, scaleService } from '@skep/orchestrator/control/service';
-import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import { applyAutoscale } from '@skep/orchestrator/features/autoscale/autoscale';
+import {
+  advanceRebalance,
+  cancelRebalance,
+  startRebalance,
+} from '@skep/orchestrator/features/rebalance/rebalance';
+import { restartService, rollbackService, scaleService } from '@skep/orchestrator/features/services/service';
+import { startStack, stopStack } from '@skep/orchestrator/features/stacks/stack-stop';
+import { describe, expect, test } from 'vitest';
 
 import { deploy, nodesOf } from './testing/cluster-helpers.ts';
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';

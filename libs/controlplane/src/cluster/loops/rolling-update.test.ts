@@ -1,9 +1,13 @@
-import { describe, expect, test } from 'vitest';
-
 import type { ServiceSpec, UpdateConfig } from '@skep/model';
-import { updateNode } from '@skep/orchestrator/control/node';
-import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
-import { createService, rollbackService, updateService, withImage } from '@skep/orchestrator/control/service';
+import { updateNode } from '@skep/orchestrator/admin/nodes/node';
+import { pauseRollout, resumeRollout } from '@skep/orchestrator/features/rollouts/rollout';
+import {
+  createService,
+  rollbackService,
+  updateService,
+  withImage,
+} from '@skep/orchestrator/features/services/service';
+import { describe, expect, test } from 'vitest';
 
 import { serviceSummary } from '../../consensus/state/service-summary.ts';
 import { setUp } from './testing/cluster-helpers.ts';

@@ -1,23 +1,22 @@
-import { describe, expect, test } from 'vitest';
-
 import { START_AFTER_LABEL, type JobRun, type Service, type ServiceSpec } from '@skep/model';
-import { isBusy } from '@skep/orchestrator/control/redeploy';
+import { isBusy } from '@skep/orchestrator/features/redeploy/redeploy';
 import {
   cancelRun,
   describeSchedule,
   resumeSchedule,
   runNow,
   suspendSchedule,
-} from '@skep/orchestrator/control/schedule';
+} from '@skep/orchestrator/features/schedules/schedule';
 import {
   removeService,
   restartService,
   rollbackService,
   updateService,
   withImage,
-} from '@skep/orchestrator/control/service';
-import { deployService } from '@skep/orchestrator/control/stacks/stack-service';
+} from '@skep/orchestrator/features/services/service';
+import { deployService } from '@skep/orchestrator/features/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
+import { describe, expect, test } from 'vitest';
 
 import { serviceSummary } from '../../consensus/state/service-summary.ts';
 import { conditionsOf } from '../../features/notifications/testing/conditions-of.ts';

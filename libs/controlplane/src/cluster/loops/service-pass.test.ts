@@ -1,5 +1,5 @@
 import { AddressAllocator } from '@skep/orchestrator';
-import { createService, removeService } from '@skep/orchestrator/control/service';
+import { createService, removeService } from '@skep/orchestrator/features/services/service';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { runPass } from './reconcile-pass.ts';

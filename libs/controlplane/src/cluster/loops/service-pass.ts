@@ -49,7 +49,7 @@ import {
   type ReconcileInput,
   type VolumeIndex,
 } from '@skep/orchestrator';
-import { applyRuling } from '@skep/orchestrator/control/apply-ruling';
+import { applyRuling } from '@skep/orchestrator/features/rollouts/apply-ruling';
 import type { WriteTx } from '@skep/store';
 
 import type { PassContext } from './pass-context.ts';

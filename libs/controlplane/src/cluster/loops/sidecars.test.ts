@@ -1,5 +1,3 @@
-import { expect, test } from 'vitest';
-
 import { type ServiceSpec, type TaskSpec } from '@skep/model';
 import {
   createService,
@@ -8,7 +6,8 @@ import {
   scaleService,
   updateService,
   withImage,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
+import { expect, test } from 'vitest';
 
 import { deploy, nodesOf } from './testing/cluster-helpers.ts';
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';

@@ -1,9 +1,8 @@
-import { expect, test } from 'vitest';
-
 import { SCHEDULE_LABELS, STACK_LABEL, START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
-import { runNow, suspendSchedule } from '@skep/orchestrator/control/schedule';
-import { restartService, scaleService, updateService } from '@skep/orchestrator/control/service';
-import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import { runNow, suspendSchedule } from '@skep/orchestrator/features/schedules/schedule';
+import { restartService, scaleService, updateService } from '@skep/orchestrator/features/services/service';
+import { startStack, stopStack } from '@skep/orchestrator/features/stacks/stack-stop';
+import { expect, test } from 'vitest';
 
 import { serviceSummary } from '../../consensus/state/service-summary.ts';
 import { deploy, setUp } from './testing/cluster-helpers.ts';

@@ -1,7 +1,6 @@
-import { describe, expect, test } from 'vitest';
-
 import { START_AFTER_LABEL } from '@skep/model';
-import { createService, removeService, updateService } from '@skep/orchestrator/control/service';
+import { createService, removeService, updateService } from '@skep/orchestrator/features/services/service';
+import { describe, expect, test } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 

@@ -1,6 +1,5 @@
+import { removeService, restartService } from '@skep/orchestrator/features/services/service';
 import { describe, expect, test } from 'vitest';
-
-import { removeService, restartService } from '@skep/orchestrator/control/service';
 
 import { deploy, setUp } from './testing/cluster-helpers.ts';
 import { aSpec, type MiniCluster } from './testing/mini-cluster.ts';

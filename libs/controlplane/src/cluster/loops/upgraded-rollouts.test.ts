@@ -1,5 +1,5 @@
 import { revisionOf, rollbackTarget, shownDesiredState } from '@skep/model';
-import { resumeRollout } from '@skep/orchestrator/control/rollout';
+import { resumeRollout } from '@skep/orchestrator/features/rollouts/rollout';
 import { aNode, aTask, migrate, oldStore } from '@skep/store/testing';
 import { expect, test } from 'vitest';
 

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 
-import { setJoinTokens } from '@skep/orchestrator/control/cluster';
-import { removeNode, updateNode } from '@skep/orchestrator/control/node';
-import { assertNothingRunsTwice } from '@skep/orchestrator/control/node-failover';
-import { requireCluster, resolveNode } from '@skep/orchestrator/control/resolve';
+import { setJoinTokens } from '@skep/orchestrator/admin/cluster/cluster';
+import { removeNode, updateNode } from '@skep/orchestrator/admin/nodes/node';
+import { assertNothingRunsTwice } from '@skep/orchestrator/admin/nodes/node-failover';
+import { requireCluster, resolveNode } from '@skep/orchestrator/core/commands/resolve';
 import type { WriteTx } from '@skep/store';
 import { newJoinToken } from '@skep/wire';
 

@@ -5,8 +5,8 @@ import {
   describeMixedManagers,
   isOfPreviousRelease,
   outdatedManagers,
-} from '@skep/orchestrator/control/cluster-version';
-import { isInstalling } from '@skep/orchestrator/control/upgrade';
+} from '@skep/orchestrator/admin/upgrades/cluster-version';
+import { isInstalling } from '@skep/orchestrator/admin/upgrades/upgrade';
 import { toEntry } from '@skep/store';
 
 import type { Controller, LoopLog, Term } from '../../consensus/leadership/controller.ts';

@@ -1,6 +1,6 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { Upgrade, UpgradePackage } from '@skep/model';
-import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
+import { latestUpgrade } from '@skep/orchestrator/admin/upgrades/upgrade';
 import type { ManagerAddress, RpcClient } from '@skep/wire';
 import type { Logger } from 'pino';
 

@@ -1,5 +1,5 @@
 import { UPGRADE_LABEL, type UpgradePackage } from '@skep/model';
-import { beginUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrade';
+import { beginUpgrade, latestUpgrade } from '@skep/orchestrator/admin/upgrades/upgrade';
 import { beforeEach, expect, test } from 'vitest';
 
 import { MemoryState } from '../../consensus/state/testing/memory-state.ts';

@@ -8,7 +8,7 @@ import {
   observeCluster,
   type UpgradeLeaderState,
 } from '@skep/orchestrator';
-import { replaceUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrade';
+import { replaceUpgrade, latestUpgrade } from '@skep/orchestrator/admin/upgrades/upgrade';
 import type { ReadTx } from '@skep/store';
 
 import type { Controller, LoopLog } from '../../consensus/leadership/controller.ts';

@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import { orderFor } from '@skep/orchestrator';
-import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
+import { latestUpgrade } from '@skep/orchestrator/admin/upgrades/upgrade';
 import { PACKAGE_PART_BYTES, type RpcRequest, type RpcResponse } from '@skep/wire';
 
 import type { ReadsState } from '../../consensus/state/state-access.ts';

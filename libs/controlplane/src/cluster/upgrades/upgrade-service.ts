@@ -1,5 +1,5 @@
 import { errorMessage } from '@skep/kernel';
-import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
+import { latestUpgrade } from '@skep/orchestrator/admin/upgrades/upgrade';
 import type { AppliedEntry } from '@skep/store';
 
 import { ControllerLoop, type ControllerPorts } from '../../consensus/leadership/controller.ts';

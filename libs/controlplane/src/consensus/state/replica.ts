@@ -1,7 +1,7 @@
 import { Mutex, limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
-import { assertAllowedBeforeMigration } from '@skep/orchestrator/control/cluster-version';
+import { assertAllowedBeforeMigration } from '@skep/orchestrator/admin/upgrades/cluster-version';
 import {
   Store,
   encodeEntry,

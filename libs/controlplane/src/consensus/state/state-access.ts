@@ -1,6 +1,6 @@
 import type { Clock } from '@skep/kernel';
 import type { Actor, AuditRecord, EventRecord } from '@skep/model';
-import { admit } from '@skep/orchestrator/control/quota';
+import { admit } from '@skep/orchestrator/admin/projects/quota';
 import type { ReadTx, WriteTx, Subscription, WatchOptions } from '@skep/store';
 import type { ManagerAddress } from '@skep/wire';
 

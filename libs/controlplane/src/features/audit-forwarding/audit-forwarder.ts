@@ -8,7 +8,7 @@ import type {
   AuditRecord,
   HistoryEntry,
 } from '@skep/model';
-import { auditDestinationsOf } from '@skep/orchestrator/control/audit';
+import { auditDestinationsOf } from '@skep/orchestrator/admin/cluster/audit';
 import type { WriteTx } from '@skep/store';
 
 import {

@@ -6,7 +6,7 @@ import {
   type AutoscaleHistory,
   type AutoscaleSamples,
 } from '@skep/orchestrator';
-import { applyAutoscale } from '@skep/orchestrator/control/autoscale';
+import { applyAutoscale } from '@skep/orchestrator/features/autoscale/autoscale';
 import { autoscaleEventOf, describeEvent } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 import type { ReadTx } from '@skep/store';

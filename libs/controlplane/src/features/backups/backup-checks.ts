@@ -9,7 +9,11 @@ import {
   type BackupDamage,
   type BackupScope,
 } from '@skep/orchestrator';
-import { backupResultOf, recordLastDrill, requireBackupPlan } from '@skep/orchestrator/control/backup';
+import {
+  backupResultOf,
+  recordLastDrill,
+  requireBackupPlan,
+} from '@skep/orchestrator/features/backups/backup';
 import type { ReadTx } from '@skep/store';
 
 import { leaderContext } from '../../consensus/state/state-access.ts';

@@ -10,8 +10,8 @@ import {
   nextBackupTime,
   type BackupDamage,
 } from '@skep/orchestrator';
-import { assertBackupScope, requireBackupPlan } from '@skep/orchestrator/control/backup';
-import { resolveNode } from '@skep/orchestrator/control/resolve';
+import { resolveNode } from '@skep/orchestrator/core/commands/resolve';
+import { assertBackupScope, requireBackupPlan } from '@skep/orchestrator/features/backups/backup';
 import type { ReadTx } from '@skep/store';
 
 import type { Controller, Term } from '../../consensus/leadership/controller.ts';

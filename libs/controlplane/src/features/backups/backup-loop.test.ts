@@ -1,14 +1,13 @@
-import { expect, test } from 'vitest';
-
 import { SwarmError } from '@skep/kernel';
 import { formatBackupDestination, type DrilledVolume } from '@skep/model';
 import { backupProblems, backupStateOf, type BackupStatus, type StoredVolumeCopy } from '@skep/orchestrator';
+import { createCluster } from '@skep/orchestrator/admin/cluster/cluster';
 import {
   setBackupPlan,
   setSecondaryDestination,
   setStackBackupPlan,
-} from '@skep/orchestrator/control/backup';
-import { createCluster } from '@skep/orchestrator/control/cluster';
+} from '@skep/orchestrator/features/backups/backup';
+import { expect, test } from 'vitest';
 
 import { aCluster } from '../../cluster/loops/testing/mini-cluster.ts';
 import { MemoryState } from '../../consensus/state/testing/memory-state.ts';

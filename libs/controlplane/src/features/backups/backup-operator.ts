@@ -2,7 +2,7 @@ import { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError, defined } from '@skep/kernel';
 import type { BackupPlan } from '@skep/model';
 import { destinationsOf } from '@skep/orchestrator';
-import { requireBackupPlan } from '@skep/orchestrator/control/backup';
+import { requireBackupPlan } from '@skep/orchestrator/features/backups/backup';
 
 import type { BackupLoopPorts, BackupOperation } from './backup-ports.ts';
 import { HangGuard } from './hang-guard.ts';

@@ -19,7 +19,7 @@ import {
   backupResultOf,
   requireBackupPlan,
   updateBackupRecords,
-} from '@skep/orchestrator/control/backup';
+} from '@skep/orchestrator/features/backups/backup';
 import type { ReadTx } from '@skep/store';
 
 import { leaderContext, type EventDraft, type UpdateContext } from '../../consensus/state/state-access.ts';

@@ -13,8 +13,8 @@ import {
   type BackupResult,
   type BackupScope,
 } from '@skep/orchestrator';
-import { backupResultOf, recordBackup, requireBackupPlan } from '@skep/orchestrator/control/backup';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
+import { backupResultOf, recordBackup, requireBackupPlan } from '@skep/orchestrator/features/backups/backup';
 
 import { type EventDraft, leaderContext } from '../../consensus/state/state-access.ts';
 import type { VolumeSelection } from './archive/volume-selection.ts';

@@ -5,7 +5,7 @@ import { withTimeout } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupDestinationSpec } from '@skep/model';
 import { backupNamePrefix, destinationsOf, isOwnBackup, retainedImages } from '@skep/orchestrator';
-import { backupResultOf, requireBackupPlan } from '@skep/orchestrator/control/backup';
+import { backupResultOf, requireBackupPlan } from '@skep/orchestrator/features/backups/backup';
 import type { ReadTx } from '@skep/store';
 
 import { systemCredentialAudit } from '../../cluster/credentials/credential-audit.ts';

@@ -1,6 +1,6 @@
 import { SwarmError, defined, formatDurationMs } from '@skep/kernel';
 import { BUILD_TIMEOUT_MS, LOCAL_IMAGES, type Node, type ProjectQuota } from '@skep/model';
-import { QUOTA_REASON, isProjectNode } from '@skep/orchestrator/control/quota';
+import { QUOTA_REASON, isProjectNode } from '@skep/orchestrator/admin/projects/quota';
 import type { BuildRestrictions } from '@skep/wire';
 
 import { chooseBuildNode, isBuilder } from './build-node.ts';

@@ -1,8 +1,12 @@
-import { expect, test } from 'vitest';
-
 import type { ServiceSpec } from '@skep/model';
-import { rollbackService, scaleService, updateService, withImage } from '@skep/orchestrator/control/service';
-import { promoteUpdate } from '@skep/orchestrator/control/staged-update';
+import { promoteUpdate } from '@skep/orchestrator/features/canary/staged-update';
+import {
+  rollbackService,
+  scaleService,
+  updateService,
+  withImage,
+} from '@skep/orchestrator/features/services/service';
+import { expect, test } from 'vitest';
 
 import { createProxyFeed } from '../../cluster/dispatcher/nodes/proxy-feed.ts';
 import { RouteTrafficCache } from '../../cluster/dispatcher/nodes/route-traffic.ts';

@@ -2,7 +2,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { Service } from '@skep/model';
 import { activeStageOf } from '@skep/model/staged-update';
 import { advanceStage, type StageDecision, type StageTraffic } from '@skep/orchestrator';
-import { applyStageDecision } from '@skep/orchestrator/control/staged-update';
+import { applyStageDecision } from '@skep/orchestrator/features/canary/staged-update';
 
 import type { ReadsProxies } from '../../cluster/dispatcher/nodes/proxy-feed.ts';
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';

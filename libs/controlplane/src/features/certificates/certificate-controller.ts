@@ -10,8 +10,8 @@ import {
   type CertificatePlan,
   servedRoutesOf,
 } from '@skep/orchestrator';
-import { setAcmeThumbprint } from '@skep/orchestrator/control/certificate';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
+import { setAcmeThumbprint } from '@skep/orchestrator/features/certificates/certificate';
 import type { PatchFields, StoreEvent, Subscription, WriteTx } from '@skep/store';
 
 import type { RootCa } from '../../cluster/ca/authority.ts';

@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 import type { Deployment, DeploymentRollback, Stack } from '@skep/model';
 import { isAutomaticStackRollback } from '@skep/model/current-deployment';
-import { rollsBackOnFailure } from '@skep/orchestrator/control/stacks/stack-releases';
+import { rollsBackOnFailure } from '@skep/orchestrator/features/releases/stack-releases';
 
 import { failureMessage } from './outcome.ts';
 

@@ -1,10 +1,9 @@
-import { expect, test, vi } from 'vitest';
-
 import { STACK_LABEL, type ServiceSpec } from '@skep/model';
-import { currentDeployment } from '@skep/orchestrator/control/deployments/find';
-import { resumeRollout } from '@skep/orchestrator/control/rollout';
-import { removeService, rollbackService, scaleService } from '@skep/orchestrator/control/service';
-import { removeStack } from '@skep/orchestrator/control/stacks/stack';
+import { currentDeployment } from '@skep/orchestrator/core/commands/deployments';
+import { resumeRollout } from '@skep/orchestrator/features/rollouts/rollout';
+import { removeService, rollbackService, scaleService } from '@skep/orchestrator/features/services/service';
+import { removeStack } from '@skep/orchestrator/features/stacks/stack';
+import { expect, test, vi } from 'vitest';
 
 import { aSpec } from '../../cluster/loops/testing/mini-cluster.ts';
 import { GitAttempt } from './git-attempt.ts';

@@ -1,8 +1,8 @@
 import { defined } from '@skep/kernel';
 import { STACK_LABEL, type Deployment, type PendingService, type Service, type Stack } from '@skep/model';
 import { hasDeploymentEnded } from '@skep/model/current-deployment';
-import { deploymentsOf, deploymentsOfService } from '@skep/orchestrator/control/deployments/find';
-import { rollsBackOnFailure } from '@skep/orchestrator/control/stacks/stack-releases';
+import { deploymentsOf, deploymentsOfService } from '@skep/orchestrator/core/commands/deployments';
+import { rollsBackOnFailure } from '@skep/orchestrator/features/releases/stack-releases';
 import type { ReadTx, StoreEvent, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';

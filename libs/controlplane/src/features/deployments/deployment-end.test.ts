@@ -1,11 +1,10 @@
 // What a client that follows a deployment sees at its end.
-import { describe, expect, test } from 'vitest';
-
 import { Deployment } from '@skep/model';
 import { hasDeploymentEnded } from '@skep/model/current-deployment';
-import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
-import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
-import { stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import { deploymentsOf } from '@skep/orchestrator/core/commands/deployments';
+import { pauseRollout, resumeRollout } from '@skep/orchestrator/features/rollouts/rollout';
+import { stopStack } from '@skep/orchestrator/features/stacks/stack-stop';
+import { describe, expect, test } from 'vitest';
 
 import { conditionsOf } from '../notifications/testing/conditions-of.ts';
 import { StackCluster } from '../stacks/testing/stack-cluster.ts';

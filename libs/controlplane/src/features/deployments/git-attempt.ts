@@ -1,6 +1,6 @@
 import { defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { Actor, Deployment, DeploymentPhase, GitCommit } from '@skep/model';
-import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
+import { deploymentsOf } from '@skep/orchestrator/core/commands/deployments';
 
 import type { ControllerPorts } from '../../consensus/leadership/controller.ts';
 import { leaderContext, type ChangesState } from '../../consensus/state/state-access.ts';

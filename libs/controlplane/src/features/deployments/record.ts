@@ -12,7 +12,7 @@ import {
   type Service,
   type Stack,
 } from '@skep/model';
-import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
+import { deploymentsOf } from '@skep/orchestrator/core/commands/deployments';
 import type { NewObject, WriteTx } from '@skep/store';
 
 import { significantChanges } from '../../cluster/audit/diff.ts';

@@ -1,7 +1,7 @@
 import type { ServiceResult } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import { isUpdating, type Service } from '@skep/model';
-import { deploymentsOfService } from '@skep/orchestrator/control/deployments/find';
+import { deploymentsOfService } from '@skep/orchestrator/core/commands/deployments';
 import { pausedBy, summarise } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

@@ -1,8 +1,8 @@
 import { backoffMs, defined, errorMessage, isDeepEqual } from '@skep/kernel';
 import type { FloatingIp, FloatingIpHook, FloatingIpHookStatus } from '@skep/model/floating-ip';
 import { decideHook, nextVrrpHolderId, planMembers, serverIdOf } from '@skep/orchestrator';
-import { recordFloatingIp } from '@skep/orchestrator/control/floating-ip';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
+import { recordFloatingIp } from '@skep/orchestrator/features/floating-ip/floating-ip';
 import type { ReadTx, Subscription } from '@skep/store';
 
 import type { CredentialUse } from '../../cluster/credentials/credential-audit.ts';

@@ -1,6 +1,6 @@
 import { SwarmError, unwrap } from '@skep/kernel';
 import { DEFAULT_PROJECT, type Secret, type StackGit, type StackGitOwner } from '@skep/model';
-import { qualifyReference } from '@skep/orchestrator/control/project-names';
+import { qualifyReference } from '@skep/orchestrator/features/references/project-names';
 import { projectState } from '@skep/store';
 
 import type { Requester } from '../stacks/stack-ports.ts';

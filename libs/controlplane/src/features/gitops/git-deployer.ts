@@ -9,7 +9,7 @@ import {
 import type { BodyOf, Plan } from '@skep/contract';
 import { SwarmError, assert, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { GitCommit, Stack, StackGit } from '@skep/model';
-import { changeStackGit } from '@skep/orchestrator/control/stacks/stack-git';
+import { changeStackGit } from '@skep/orchestrator/features/stacks/stack-git';
 
 import type { GitAttempt } from '../deployments/git-attempt.ts';
 import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';

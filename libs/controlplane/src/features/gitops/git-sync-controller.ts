@@ -2,8 +2,8 @@ import type { Plan, PlanAction } from '@skep/contract';
 import { withTimeout } from '@skep/io/timers';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
-import { requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
-import { isGitSyncPaused } from '@skep/orchestrator/control/stacks/stack-hold';
+import { isGitSyncPaused } from '@skep/orchestrator/core/commands/stack-hold';
+import { requireStackGit } from '@skep/orchestrator/features/stacks/stack-git';
 
 import type { Controller, Term } from '../../consensus/leadership/controller.ts';
 import { GitAttempt } from '../deployments/git-attempt.ts';

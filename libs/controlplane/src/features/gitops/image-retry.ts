@@ -1,6 +1,6 @@
 import type { Deployment, StackGit } from '@skep/model';
-import { currentDeployment, deploymentsOf } from '@skep/orchestrator/control/deployments/find';
-import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
+import { currentDeployment, deploymentsOf } from '@skep/orchestrator/core/commands/deployments';
+import { objectsOfStack } from '@skep/orchestrator/features/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
 /** Ends the retries of an image that its registry lists, but that no node can pull. */

@@ -1,7 +1,6 @@
-import { expect, test } from 'vitest';
-
 import type { Observations } from '@skep/health';
-import { setNotified } from '@skep/orchestrator/control/notification';
+import { setNotified } from '@skep/orchestrator/admin/cluster/notification';
+import { expect, test } from 'vitest';
 
 import { deploy, setUp } from '../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec } from '../../cluster/loops/testing/mini-cluster.ts';

@@ -8,7 +8,7 @@ import {
   type SubjectKind,
 } from '@skep/model';
 import { VolumeIndex, routeOwnersOf } from '@skep/orchestrator';
-import { activeDockerListener } from '@skep/orchestrator/control/docker-listener';
+import { activeDockerListener } from '@skep/orchestrator/admin/access/docker-listener';
 import { nodeName } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

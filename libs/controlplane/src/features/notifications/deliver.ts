@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import type { NotificationChannel, QueuedMessage } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';
 
 import {

@@ -1,6 +1,6 @@
 import { SwarmError, backoffMs, errorMessage, isDeepEqual } from '@skep/kernel';
 import type { Heartbeat, HeartbeatStatus } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 
 import { decryptCredentials } from '../../cluster/credentials/channel-credentials.ts';
 import {

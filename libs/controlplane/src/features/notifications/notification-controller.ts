@@ -1,7 +1,7 @@
 import type { HealthReport } from '@skep/health';
 import { SwarmError, defined, errorMessage, isFromFuture } from '@skep/kernel';
 import type { NotificationChannel, NotificationState, QueuedMessage } from '@skep/model';
-import { setNotified } from '@skep/orchestrator/control/notification';
+import { setNotified } from '@skep/orchestrator/admin/cluster/notification';
 import type { WriteTx } from '@skep/store';
 
 import { readerFor } from '../../cluster/audit/utc-reader.ts';

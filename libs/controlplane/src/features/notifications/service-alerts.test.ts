@@ -1,10 +1,9 @@
-import { describe, expect, test } from 'vitest';
-
 import type { AutoscaleStatus } from '@skep/model';
-import { setNotified } from '@skep/orchestrator/control/notification';
-import { pauseRollout } from '@skep/orchestrator/control/rollout';
-import { runNow } from '@skep/orchestrator/control/schedule';
-import { scaleService, updateService } from '@skep/orchestrator/control/service';
+import { setNotified } from '@skep/orchestrator/admin/cluster/notification';
+import { pauseRollout } from '@skep/orchestrator/features/rollouts/rollout';
+import { runNow } from '@skep/orchestrator/features/schedules/schedule';
+import { scaleService, updateService } from '@skep/orchestrator/features/services/service';
+import { describe, expect, test } from 'vitest';
 
 import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { UsageView } from '../../cluster/dispatcher/nodes/usage-cache.ts';

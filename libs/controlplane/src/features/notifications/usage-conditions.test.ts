@@ -1,6 +1,6 @@
 import { DEFAULT_ALERT_THRESHOLDS, type AlertThresholds, type Cluster } from '@skep/model';
-import { setNotified } from '@skep/orchestrator/control/notification';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import { setNotified } from '@skep/orchestrator/admin/cluster/notification';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import { expect, test } from 'vitest';
 
 import { readerFor } from '../../cluster/audit/utc-reader.ts';

@@ -9,7 +9,7 @@ import {
   stopMessageOf,
   type OneOffStep,
 } from '@skep/orchestrator';
-import { createOneOff, type OneOffRequest } from '@skep/orchestrator/control/one-off';
+import { createOneOff, type OneOffRequest } from '@skep/orchestrator/features/one-off/one-off';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
 import { detailFields } from '../../cluster/audit/audit-detail.ts';

@@ -1,18 +1,18 @@
 import { SwarmError, defined, errorMessage, isDeepEqual, isSwarmError } from '@skep/kernel';
 import type { Preview, PreviewHealth, PreviewSettings } from '@skep/model';
-import { applyPreviewChanges, planPreviews } from '@skep/orchestrator/control/previews/plan-previews';
+import { applyPreviewChanges, planPreviews } from '@skep/orchestrator/features/previews/plan-previews';
 import {
   ensurePassword,
   protectService,
   unprotectedServices,
-} from '@skep/orchestrator/control/previews/preview-access';
-import { needsSeed } from '@skep/orchestrator/control/previews/preview-seed';
+} from '@skep/orchestrator/features/previews/preview-access';
+import { needsSeed } from '@skep/orchestrator/features/previews/preview-seed';
 import {
   attemptKeyOf,
   permittedCommitOf,
   previewSettingsOf,
-} from '@skep/orchestrator/control/previews/preview-state';
-import { requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
+} from '@skep/orchestrator/features/previews/preview-state';
+import { requireStackGit } from '@skep/orchestrator/features/stacks/stack-git';
 import type { PatchFields, ReadTx, WriteTx } from '@skep/store';
 
 import type { Controller, Term } from '../../consensus/leadership/controller.ts';

@@ -9,7 +9,7 @@ import {
   type ServiceSpec,
   type StackGit,
 } from '@skep/model';
-import { previewLabelOf } from '@skep/orchestrator/control/previews/preview-state';
+import { previewLabelOf } from '@skep/orchestrator/features/previews/preview-state';
 import type { PatchFields, ReadTx } from '@skep/store';
 
 import { leaderContext } from '../../consensus/state/state-access.ts';

@@ -1,5 +1,5 @@
 import type { Preview, PreviewSettings, StackGitOwner } from '@skep/model';
-import type { StackVolumeCopy } from '@skep/orchestrator/control/stack-restore/choose-backup';
+import type { StackVolumeCopy } from '@skep/orchestrator/features/stack-restore/choose-backup';
 
 import type { Forge } from '../forge/index.ts';
 import type { GitSource } from '../gitops/git/git-repository.ts';

@@ -1,6 +1,6 @@
 import type { Preview, Volume } from '@skep/model';
-import { completeRemoval } from '@skep/orchestrator/control/previews/preview-commands';
-import { activeSeedTransfers } from '@skep/orchestrator/control/previews/preview-seed';
+import { completeRemoval } from '@skep/orchestrator/features/previews/preview-commands';
+import { activeSeedTransfers } from '@skep/orchestrator/features/previews/preview-seed';
 import type { ReadTx } from '@skep/store';
 
 import { leaderContext } from '../../consensus/state/state-access.ts';

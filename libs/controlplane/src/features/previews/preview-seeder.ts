@@ -8,8 +8,8 @@ import {
   startSeed,
   type SeedOptions,
   type SeedProgress,
-} from '@skep/orchestrator/control/previews/preview-seed';
-import { nameInPreview } from '@skep/orchestrator/control/previews/preview-state';
+} from '@skep/orchestrator/features/previews/preview-seed';
+import { nameInPreview } from '@skep/orchestrator/features/previews/preview-state';
 import {
   RESULT_SUFFIX,
   SCRUB_ROOT,
@@ -17,7 +17,7 @@ import {
   exportersOf,
   matchesSource,
   volumesOf,
-} from '@skep/orchestrator/control/previews/scrub-volumes';
+} from '@skep/orchestrator/features/previews/scrub-volumes';
 import type { WriteTx } from '@skep/store';
 
 import { leaderContext } from '../../consensus/state/state-access.ts';

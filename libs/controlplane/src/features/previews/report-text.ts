@@ -1,6 +1,6 @@
 // Statuses and comments can be public, so they contain neither error messages nor any text of a pull request.
 import type { Preview, PreviewState } from '@skep/model';
-import { previewLabelOf } from '@skep/orchestrator/control/previews/preview-state';
+import { previewLabelOf } from '@skep/orchestrator/features/previews/preview-state';
 
 import type { CommitStatus } from '../forge/index.ts';
 

@@ -1,6 +1,6 @@
 // The POSIX shell scripts that turn the outcome of a scrub into a result without original bytes, and that load it.
 import { shellQuoteIfNeeded as quote } from '@skep/kernel/shell-quote';
-import type { SeedOptions } from '@skep/orchestrator/control/previews/preview-seed';
+import type { SeedOptions } from '@skep/orchestrator/features/previews/preview-seed';
 
 import { DATABASE_FUNCTIONS } from './scrub-databases.ts';
 

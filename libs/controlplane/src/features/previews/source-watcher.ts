@@ -2,13 +2,13 @@ import { hash } from 'node:crypto';
 
 import { SwarmError, backoffMs, defined, errorMessage, isDeepEqual, isSwarmError } from '@skep/kernel';
 import type { Preview, PreviewHealth, PreviewSettings, StackGit } from '@skep/model';
-import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
-import { keyOf, type KnownHeads } from '@skep/orchestrator/control/previews/plan-previews';
+import { deploymentsOf } from '@skep/orchestrator/core/commands/deployments';
+import { keyOf, type KnownHeads } from '@skep/orchestrator/features/previews/plan-previews';
 import {
   previewStatusOf,
   previewsOf,
   stateOfDeployment,
-} from '@skep/orchestrator/control/previews/preview-state';
+} from '@skep/orchestrator/features/previews/preview-state';
 
 import type { Term } from '../../consensus/leadership/controller.ts';
 import { leaderContext } from '../../consensus/state/state-access.ts';

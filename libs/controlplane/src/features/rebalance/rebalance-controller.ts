@@ -1,5 +1,5 @@
 import { advanceMoves, automaticInputKey, planAutomatic, rebalanceStateOf } from '@skep/orchestrator';
-import { advanceRebalance, startRun } from '@skep/orchestrator/control/rebalance';
+import { advanceRebalance, startRun } from '@skep/orchestrator/features/rebalance/rebalance';
 import type { ReadTx } from '@skep/store';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';

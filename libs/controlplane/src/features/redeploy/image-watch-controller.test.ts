@@ -1,9 +1,13 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-
 import { SwarmError } from '@skep/kernel';
 import { IMAGE_WATCH_LABEL, type Service, type ServiceSpec } from '@skep/model';
-import { setServiceCredentials } from '@skep/orchestrator/control/credentials';
-import { createService, rollbackService, updateService, withImage } from '@skep/orchestrator/control/service';
+import { setServiceCredentials } from '@skep/orchestrator/features/images/credentials';
+import {
+  createService,
+  rollbackService,
+  updateService,
+  withImage,
+} from '@skep/orchestrator/features/services/service';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { ControllerLoop } from '../../consensus/leadership/controller.ts';
 import { MemoryState } from '../../consensus/state/testing/memory-state.ts';

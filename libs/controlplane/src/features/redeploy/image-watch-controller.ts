@@ -1,6 +1,6 @@
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import { IMAGE_RANGE_LABEL, type Service } from '@skep/model';
-import { highestVersion } from '@skep/orchestrator/control/redeploy';
+import { highestVersion } from '@skep/orchestrator/features/redeploy/redeploy';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';
 import type { ChangesState } from '../../consensus/state/state-access.ts';

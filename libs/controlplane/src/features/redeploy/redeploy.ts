@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import { pinnedDigestOf, taggedNameOf, type Actor, type Service } from '@skep/model';
-import { admissionNotes, type ImageFacts } from '@skep/orchestrator/control/quota';
+import { admissionNotes, type ImageFacts } from '@skep/orchestrator/admin/projects/quota';
 import {
   decideRedeploy,
   isHandled,
@@ -9,7 +9,7 @@ import {
   type RedeployDecision,
   type RedeployFacts,
   type RunningImages,
-} from '@skep/orchestrator/control/redeploy';
+} from '@skep/orchestrator/features/redeploy/redeploy';
 import type { WriteTx } from '@skep/store';
 
 import { coded } from '../../cluster/audit/audit-detail.ts';

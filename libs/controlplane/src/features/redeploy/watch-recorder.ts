@@ -5,7 +5,7 @@ import {
   requireUnchanged,
   setRedeployState,
   withRedeployState,
-} from '@skep/orchestrator/control/redeploy';
+} from '@skep/orchestrator/features/redeploy/redeploy';
 import type { PatchFields } from '@skep/store';
 
 import { detailFields } from '../../cluster/audit/audit-detail.ts';

@@ -8,9 +8,9 @@ import {
   type Service,
 } from '@skep/model';
 import { readSetting, settingValue } from '@skep/model/settings';
-import { credentialsFor } from '@skep/orchestrator/control/credentials';
-import { isBusy, versionRangeProblem } from '@skep/orchestrator/control/redeploy';
-import { noTagMessage } from '@skep/orchestrator/control/service-settings';
+import { credentialsFor } from '@skep/orchestrator/features/images/credentials';
+import { isBusy, versionRangeProblem } from '@skep/orchestrator/features/redeploy/redeploy';
+import { noTagMessage } from '@skep/orchestrator/features/services/service-settings';
 import type { ReadTx } from '@skep/store';
 
 import { fullTag, parseImageName } from '../../cluster/images/image-name.ts';

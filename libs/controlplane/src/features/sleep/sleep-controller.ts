@@ -8,7 +8,7 @@ import {
   type SleepDecision,
   type SleepGroup,
 } from '@skep/orchestrator';
-import { putToSleep } from '@skep/orchestrator/control/sleep';
+import { putToSleep } from '@skep/orchestrator/features/sleep/sleep';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { ReadsProxies } from '../../cluster/dispatcher/nodes/proxy-feed.ts';

@@ -1,6 +1,6 @@
 import { defined, escapeLine, isRecord, ownValue } from '@skep/kernel';
 import { GOOGLE_ISSUER, SsoGroup, type SsoOptions } from '@skep/model';
-import type { SsoIdentity } from '@skep/orchestrator/control/sso-users';
+import type { SsoIdentity } from '@skep/orchestrator/admin/access/sso-users';
 
 const GROUPS_MAX = 500;
 const TEXT_CHARS_MAX = 320;

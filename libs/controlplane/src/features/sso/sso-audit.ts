@@ -1,5 +1,5 @@
 import type { AuditDetailPart, User } from '@skep/model';
-import type { SsoUserChange } from '@skep/orchestrator/control/sso-users';
+import type { SsoUserChange } from '@skep/orchestrator/admin/access/sso-users';
 
 import { coded, detailFields } from '../../cluster/audit/audit-detail.ts';
 import type { AuditDraft } from '../../consensus/state/state-access.ts';

@@ -1,6 +1,5 @@
 import { defined, errorMessage, isDeepEqual, isWithinLast, type RandomBytes } from '@skep/kernel';
 import type { SsoSettings, SsoStatus } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
 import {
   confirmed,
   isSsoUser,
@@ -9,7 +8,8 @@ import {
   withSsoPolicy,
   type SsoUser,
   type SsoUserChange,
-} from '@skep/orchestrator/control/sso-users';
+} from '@skep/orchestrator/admin/access/sso-users';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import type { WriteTx } from '@skep/store';
 
 import {

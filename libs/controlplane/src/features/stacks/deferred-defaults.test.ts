@@ -1,6 +1,5 @@
+import { restartService, scaleService, updateService } from '@skep/orchestrator/features/services/service';
 import { expect, test } from 'vitest';
-
-import { restartService, scaleService, updateService } from '@skep/orchestrator/control/service';
 
 import { StackCluster } from './testing/stack-cluster.ts';
 

@@ -1,7 +1,7 @@
 import type { PlanAction } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { AuditDetailPart, Stack } from '@skep/model';
-import { objectsOfStack, type DeployStackResult } from '@skep/orchestrator/control/stacks/stack';
+import { objectsOfStack, type DeployStackResult } from '@skep/orchestrator/features/stacks/stack';
 import type { WriteTx } from '@skep/store';
 
 import { coded, type AuditDetail } from '../../cluster/audit/audit-detail.ts';

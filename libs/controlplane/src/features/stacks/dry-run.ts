@@ -2,8 +2,9 @@ import type { StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan } from '@skep/contract';
 import { runStepsInSlices } from '@skep/io/concurrency';
 import { isSwarmError, takeSteps, type Steps, type SwarmError } from '@skep/kernel';
-import { QUOTA_REASON, reviewAdmission } from '@skep/orchestrator/control/quota';
+import { QUOTA_REASON, reviewAdmission } from '@skep/orchestrator/admin/projects/quota';
 import type { WriteTx } from '@skep/store';
+
 import type { ChangesState } from '../../consensus/state/state-access.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 

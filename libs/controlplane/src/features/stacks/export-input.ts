@@ -1,8 +1,8 @@
 import type { ExportInput } from '@skep/compose';
 import { SwarmError } from '@skep/kernel';
 import type { Service, ServiceSpec } from '@skep/model';
-import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
-import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
+import { originalNameOf } from '@skep/orchestrator/core/commands/payload-versions';
+import { objectsOfStack } from '@skep/orchestrator/features/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
 import { withNetworkNames } from './readable-spec.ts';

@@ -1,6 +1,5 @@
+import { rollbackService, scaleService } from '@skep/orchestrator/features/services/service';
 import { describe, expect, test } from 'vitest';
-
-import { rollbackService, scaleService } from '@skep/orchestrator/control/service';
 
 import { StackCluster } from './testing/stack-cluster.ts';
 

@@ -9,9 +9,9 @@ import {
   type ServiceSpec,
   type Stack,
 } from '@skep/model';
-import { withLiveRevision } from '@skep/orchestrator/control/stacks/released-revision';
-import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
-import { isRolledBack, observedRelease } from '@skep/orchestrator/control/stacks/stack-releases';
+import { withLiveRevision } from '@skep/orchestrator/features/releases/released-revision';
+import { isRolledBack, observedRelease } from '@skep/orchestrator/features/releases/stack-releases';
+import { objectsOfStack } from '@skep/orchestrator/features/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
 import { significantChanges } from '../../cluster/audit/diff.ts';

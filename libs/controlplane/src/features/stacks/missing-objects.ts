@@ -1,7 +1,7 @@
 import type { StackSpecs } from '@skep/compose';
 import { isSwarmError } from '@skep/kernel';
 import { isNetworkMode, type ServiceSpec } from '@skep/model';
-import { resolveNetwork } from '@skep/orchestrator/control/resolve';
+import { resolveNetwork } from '@skep/orchestrator/core/commands/resolve';
 import { projectOf, projectState, type ReadTx } from '@skep/store';
 
 import { isManaged } from './qualify-stack.ts';

@@ -1,9 +1,9 @@
 import type { ServiceSpec, StackMove } from '@skep/model';
-import type { ControlEnv } from '@skep/orchestrator/control/env';
-import { admit } from '@skep/orchestrator/control/quota';
-import { applyMove } from '@skep/orchestrator/control/stack-move/apply-move';
-import { abortMove, advanceMove, nextMoveStep } from '@skep/orchestrator/control/stack-move/move-steps';
-import { objectsOfStack, type DeployStackResult } from '@skep/orchestrator/control/stacks/stack';
+import { admit } from '@skep/orchestrator/admin/projects/quota';
+import type { ControlEnv } from '@skep/orchestrator/core/commands/env';
+import { applyMove } from '@skep/orchestrator/features/stack-move/apply-move';
+import { abortMove, advanceMove, nextMoveStep } from '@skep/orchestrator/features/stack-move/move-steps';
+import { objectsOfStack, type DeployStackResult } from '@skep/orchestrator/features/stacks/stack';
 import type { Subscription, WatchOptions, WriteTx } from '@skep/store';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';

@@ -1,7 +1,6 @@
-import { expect, test } from 'vitest';
-
 import type { ServiceSpec } from '@skep/model';
-import { updateService } from '@skep/orchestrator/control/service';
+import { updateService } from '@skep/orchestrator/features/services/service';
+import { expect, test } from 'vitest';
 
 import { deploy, setUp } from '../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec } from '../../cluster/loops/testing/mini-cluster.ts';

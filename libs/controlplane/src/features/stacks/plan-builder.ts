@@ -4,7 +4,7 @@ import type { FieldProblem, Plan, PlanAction } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 import type { Config, Network, Secret, Service } from '@skep/model';
 import { NodeSet, VolumeIndex, forecastTasks } from '@skep/orchestrator';
-import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
+import type { StackChange } from '@skep/orchestrator/features/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
 
 import { significantChanges } from '../../cluster/audit/diff.ts';

@@ -9,7 +9,7 @@ import { findSetting, settingGroupOf, settingNameOf, targetsOf } from '@skep/mod
 import { activeStageOf } from '@skep/model/staged-update';
 import { updateOrderOf } from '@skep/model/update-order';
 import { scheduleSettingsOf } from '@skep/orchestrator';
-import { deferredDefaultsOf } from '@skep/orchestrator/control/deferred-defaults';
+import { deferredDefaultsOf } from '@skep/orchestrator/features/services/deferred-defaults';
 import { fill } from '@skep/reasons';
 import { en } from '@skep/reasons/en';
 import type { ReadTx } from '@skep/store';

@@ -1,7 +1,6 @@
-import { expect, test } from 'vitest';
-
 import { PREVIEW_DEFAULTS } from '@skep/model';
-import { createProject } from '@skep/orchestrator/control/projects';
+import { createProject } from '@skep/orchestrator/admin/projects/projects';
+import { expect, test } from 'vitest';
 
 import { egressOf } from '../../cluster/dispatcher/assignments/task-egress.ts';
 import { StackCluster } from './testing/stack-cluster.ts';

@@ -19,25 +19,25 @@ import {
   type ServiceSpec,
 } from '@skep/model';
 import { MANUAL_SCHEDULE, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
+import { settingValue } from '@skep/model/settings';
 import { SLEEP_LABEL } from '@skep/model/sleep';
+import { sleepProblem } from '@skep/orchestrator/features/canary/strategy-rules';
 import {
   generatedSecretPrefix,
   usersSecretOf,
   withUsers,
   type UsersSecret,
-} from '@skep/orchestrator/control/previews/preview-access';
+} from '@skep/orchestrator/features/previews/preview-access';
 import {
   nameInPreview,
   previewLabelOf,
   previewSettingsOf,
-} from '@skep/orchestrator/control/previews/preview-state';
-import { withDependencies, withScrubMounts } from '@skep/orchestrator/control/previews/scrub-volumes';
-import { expandsToQualifiedName } from '@skep/orchestrator/control/project-names';
-import { withReferences } from '@skep/orchestrator/control/stack-restore/saved-stack';
-import { sleepProblem } from '@skep/orchestrator/control/strategy-rules';
+} from '@skep/orchestrator/features/previews/preview-state';
+import { withDependencies, withScrubMounts } from '@skep/orchestrator/features/previews/scrub-volumes';
+import { expandsToQualifiedName } from '@skep/orchestrator/features/references/project-names';
+import { withReferences } from '@skep/orchestrator/features/stack-restore/saved-stack';
 import type { ReadTx } from '@skep/store';
 
-import { settingValue } from '@skep/model/settings';
 import { previewHosts, withDefaultRoute, withPreviewRoutes } from './preview-routes.ts';
 import { isManaged } from './qualify-stack.ts';
 

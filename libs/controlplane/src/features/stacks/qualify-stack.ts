@@ -4,7 +4,7 @@ import {
   nameInProject,
   qualifyReference,
   qualifyServiceSpec,
-} from '@skep/orchestrator/control/project-names';
+} from '@skep/orchestrator/features/references/project-names';
 import { hasProjects, projectOf, type ReadTx } from '@skep/store';
 
 type Payload = StackSpecs['secrets'][number];

@@ -8,7 +8,7 @@ import {
   type SecretReference,
   type ServiceSpec,
 } from '@skep/model';
-import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
+import { originalNameOf } from '@skep/orchestrator/core/commands/payload-versions';
 import type { ReadTx } from '@skep/store';
 
 export function withNetworkNames(tx: ReadTx, spec: ServiceSpec): ServiceSpec {

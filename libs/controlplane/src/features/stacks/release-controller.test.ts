@@ -1,15 +1,14 @@
-import { describe, expect, test } from 'vitest';
-
 import { imageDigestOf } from '@skep/orchestrator';
-import { removePayload } from '@skep/orchestrator/control/payload';
+import { removePayload } from '@skep/orchestrator/features/payloads/payload';
 import {
   restartService,
   rollbackService,
   updateService,
   removeService,
-} from '@skep/orchestrator/control/service';
-import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+} from '@skep/orchestrator/features/services/service';
+import { startStack, stopStack } from '@skep/orchestrator/features/stacks/stack-stop';
 import { countReads } from '@skep/store/testing';
+import { describe, expect, test } from 'vitest';
 
 import { neededImages } from '../../cluster/images/needed-images.ts';
 import { StackCluster, deployed } from './testing/stack-cluster.ts';

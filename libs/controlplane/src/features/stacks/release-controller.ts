@@ -6,9 +6,9 @@ import {
   type Service,
   type Stack,
 } from '@skep/model';
-import { releasedPayloads, settlePayloads } from '@skep/orchestrator/control/retained-objects';
-import { completeRelease, isSettlementDue } from '@skep/orchestrator/control/stacks/stack-prune';
-import { failureToRollBack } from '@skep/orchestrator/control/stacks/stack-releases';
+import { releasedPayloads, settlePayloads } from '@skep/orchestrator/features/references/retained-objects';
+import { failureToRollBack } from '@skep/orchestrator/features/releases/stack-releases';
+import { completeRelease, isSettlementDue } from '@skep/orchestrator/features/stacks/stack-prune';
 import type { Kind, ReadTx, StoreEvent, Subscription, WatchOptions } from '@skep/store';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';

@@ -1,15 +1,14 @@
-import { describe, expect, test } from 'vitest';
-
 import { AddressAllocator } from '@skep/orchestrator';
-import { createOneOff } from '@skep/orchestrator/control/one-off';
-import { runNow } from '@skep/orchestrator/control/schedule';
+import { createOneOff } from '@skep/orchestrator/features/one-off/one-off';
+import { runNow } from '@skep/orchestrator/features/schedules/schedule';
 import {
   restartService,
   rollbackService,
   scaleService,
   updateService,
   withImage,
-} from '@skep/orchestrator/control/service';
+} from '@skep/orchestrator/features/services/service';
+import { describe, expect, test } from 'vitest';
 
 import { deployed, type StackCluster } from './testing/stack-cluster.ts';
 

@@ -1,10 +1,10 @@
 import type { StackRestore } from '@skep/model';
-import { applyDefinition } from '@skep/orchestrator/control/stack-restore/apply-definition';
+import { applyDefinition } from '@skep/orchestrator/features/stack-restore/apply-definition';
 import {
   abortRestore,
   advanceRestore,
   nextRestoreStep,
-} from '@skep/orchestrator/control/stack-restore/restore-steps';
+} from '@skep/orchestrator/features/stack-restore/restore-steps';
 import type { Subscription, WatchOptions, WriteTx } from '@skep/store';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';

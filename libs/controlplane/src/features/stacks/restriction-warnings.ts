@@ -1,7 +1,7 @@
 import type { FieldProblem } from '@skep/contract';
 import { keptRestrictionWarnings } from '@skep/orchestrator';
-import { quarantineMessage } from '@skep/orchestrator/control/quarantined-service';
-import type { DeployStackResult } from '@skep/orchestrator/control/stacks/stack';
+import { quarantineMessage } from '@skep/orchestrator/features/releases/quarantined-service';
+import type { DeployStackResult } from '@skep/orchestrator/features/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
 /** Names the restrictions and rotated secrets that stay after a deploy, although the Compose file lacks them. */

@@ -1,14 +1,14 @@
 import { SwarmError } from '@skep/kernel';
 import type { ServiceSpec, StackRelease } from '@skep/model';
-import { quotaOfName } from '@skep/orchestrator/control/quota';
-import { resolveStack } from '@skep/orchestrator/control/resolve';
-import { withImage } from '@skep/orchestrator/control/service';
+import { quotaOfName } from '@skep/orchestrator/admin/projects/quota';
+import { resolveStack } from '@skep/orchestrator/core/commands/resolve';
 import {
   isRolledBack,
   isUnprovenRevision,
   observedRelease,
   stackRollbackTarget,
-} from '@skep/orchestrator/control/stacks/stack-releases';
+} from '@skep/orchestrator/features/releases/stack-releases';
+import { withImage } from '@skep/orchestrator/features/services/service';
 import type { ReadTx } from '@skep/store';
 
 interface RevisionRequest {

@@ -1,8 +1,8 @@
 import type { FieldProblem, Plan, PlanAction, PlanRequest } from '@skep/contract';
 import type { Service } from '@skep/model';
-import { ignoredReplicasWarnings } from '@skep/orchestrator/control/autoscale';
-import { resolveService } from '@skep/orchestrator/control/resolve';
-import { createService, scaleService, updateService } from '@skep/orchestrator/control/service';
+import { resolveService } from '@skep/orchestrator/core/commands/resolve';
+import { ignoredReplicasWarnings } from '@skep/orchestrator/features/autoscale/autoscale';
+import { createService, scaleService, updateService } from '@skep/orchestrator/features/services/service';
 import type { WriteTx } from '@skep/store';
 
 import { dryRunWithReview, inOneStep, toBlockers } from './dry-run.ts';

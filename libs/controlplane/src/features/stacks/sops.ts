@@ -3,7 +3,7 @@ import { createDecipheriv, createHash, hash, hkdfSync, webcrypto } from 'node:cr
 
 import { parseSopsValue, type SopsFile } from '@skep/compose';
 import { SwarmError, present } from '@skep/kernel';
-import { sopsKeysOf } from '@skep/orchestrator/control/secret-sources';
+import { sopsKeysOf } from '@skep/orchestrator/features/rotation/secret-sources';
 import type { ReadTx } from '@skep/store';
 
 import { channelKeyOf } from '../../cluster/ca/derived-keys.ts';

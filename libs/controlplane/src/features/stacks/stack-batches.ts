@@ -1,7 +1,7 @@
 import { SwarmError, isSwarmError, type Steps } from '@skep/kernel';
-import { admissionNotes, admitBatches } from '@skep/orchestrator/control/quota';
-import type { DeployStackInput } from '@skep/orchestrator/control/stacks/stack';
-import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
+import { admissionNotes, admitBatches } from '@skep/orchestrator/admin/projects/quota';
+import type { DeployStackInput } from '@skep/orchestrator/features/stacks/stack';
+import type { StackChange } from '@skep/orchestrator/features/stacks/stack-service';
 import { type WriteTx, ENTRY_BYTES_MAX, ENTRY_CHANGES_MAX } from '@skep/store';
 
 import { coded, type AuditDetail } from '../../cluster/audit/audit-detail.ts';

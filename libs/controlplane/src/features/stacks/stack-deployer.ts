@@ -1,7 +1,8 @@
 import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@skep/contract';
 import { defined, isSwarmError, runSteps, type Steps } from '@skep/kernel';
 import type { GitCommit, Service, Stack, StackGit } from '@skep/model';
-import { admissionNotes } from '@skep/orchestrator/control/quota';
+import { admissionNotes } from '@skep/orchestrator/admin/projects/quota';
+import { assertNoStackOperation } from '@skep/orchestrator/core/commands/stack-hold';
 import {
   deployStackBatch,
   deployStackInSteps,
@@ -9,9 +10,8 @@ import {
   type DeployStackInput,
   removeStack,
   removeStackBatch,
-} from '@skep/orchestrator/control/stacks/stack';
-import { assertNoStackOperation } from '@skep/orchestrator/control/stacks/stack-hold';
-import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
+} from '@skep/orchestrator/features/stacks/stack';
+import type { StackChange } from '@skep/orchestrator/features/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
 
 import type { UpdateResult } from '../../consensus/state/state-access.ts';

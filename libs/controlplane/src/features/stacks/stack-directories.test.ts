@@ -1,9 +1,8 @@
-import { beforeEach, expect, test } from 'vitest';
-
 import { exportStack } from '@skep/compose';
 import { DATA_SOURCES_LABEL, directoryOwnerOf, volumeIdOf, type Volume } from '@skep/model';
-import { scaleService } from '@skep/orchestrator/control/service';
-import { removeStack } from '@skep/orchestrator/control/stacks/stack';
+import { scaleService } from '@skep/orchestrator/features/services/service';
+import { removeStack } from '@skep/orchestrator/features/stacks/stack';
+import { beforeEach, expect, test } from 'vitest';
 
 import { exportInput } from './export-input.ts';
 import { StackCluster } from './testing/stack-cluster.ts';

@@ -26,7 +26,7 @@ import {
   type ServiceSpec,
   type Volume,
 } from '@skep/model';
-import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
+import { objectsOfStack } from '@skep/orchestrator/features/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
 /** Returns what the services and the nodes know about the data directories of a stack, even a removed one. */

@@ -1,8 +1,8 @@
 import { defined } from '@skep/kernel';
 import type { ConfigSpec } from '@skep/model';
 import { VAULT_LABEL } from '@skep/model/vault';
-import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
-import { objectsOfStack, type StackPayload } from '@skep/orchestrator/control/stacks/stack';
+import { originalNameOf } from '@skep/orchestrator/core/commands/payload-versions';
+import { objectsOfStack, type StackPayload } from '@skep/orchestrator/features/stacks/stack';
 import type { WriteTx } from '@skep/store';
 
 import type { PlannedObject } from './plan-builder.ts';

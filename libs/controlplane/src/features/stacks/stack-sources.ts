@@ -8,10 +8,10 @@ import {
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { shortName, type Stack, type StackSnapshot } from '@skep/model';
 import { FILE_LABEL } from '@skep/model/stack-label';
-import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
-import { resolveStack } from '@skep/orchestrator/control/resolve';
-import { withLiveRevision } from '@skep/orchestrator/control/stacks/released-revision';
-import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
+import { originalNameOf } from '@skep/orchestrator/core/commands/payload-versions';
+import { resolveStack } from '@skep/orchestrator/core/commands/resolve';
+import { withLiveRevision } from '@skep/orchestrator/features/releases/released-revision';
+import { objectsOfStack } from '@skep/orchestrator/features/stacks/stack';
 import { projectOf, type ReadTx } from '@skep/store';
 
 import { toBlockers } from './dry-run.ts';

@@ -2,8 +2,8 @@ import { listNames, mergeServices, type StackSpecs } from '@skep/compose';
 import type { FieldProblem, PlanAction } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 import { hasMeshPorts, isOverlay, unknownHostAddresses } from '@skep/orchestrator';
-import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
-import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
+import { objectsOfStack } from '@skep/orchestrator/features/stacks/stack';
+import type { StackChange } from '@skep/orchestrator/features/stacks/stack-service';
 import type { ReadTx } from '@skep/store';
 
 /** Volume warnings that describe no risk to data. */

@@ -1,5 +1,5 @@
 import { SwarmError, type Clock } from '@skep/kernel';
-import { findProject } from '@skep/orchestrator/control/find-project';
+import { findProject } from '@skep/orchestrator/core/commands/find-project';
 
 import { decryptCredentials } from '../../cluster/credentials/channel-credentials.ts';
 import type { ReadsState } from '../../consensus/state/state-access.ts';

@@ -1,10 +1,9 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-
 import { SwarmError } from '@skep/kernel';
 import type { Service, ServiceSpec } from '@skep/model';
-import { createPayload } from '@skep/orchestrator/control/payload';
-import { storeVaultValue } from '@skep/orchestrator/control/secret-sources';
-import { createService, rollbackService } from '@skep/orchestrator/control/service';
+import { createPayload } from '@skep/orchestrator/features/payloads/payload';
+import { storeVaultValue } from '@skep/orchestrator/features/rotation/secret-sources';
+import { createService, rollbackService } from '@skep/orchestrator/features/services/service';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { ControllerLoop } from '../../consensus/leadership/controller.ts';
 import { MemoryState } from '../../consensus/state/testing/memory-state.ts';

@@ -1,14 +1,14 @@
 import { SwarmError, errorMessage, isDeepEqual, isSwarmError } from '@skep/kernel';
 import type { Secret, Service } from '@skep/model';
 import { DEFAULT_VAULT_INTERVAL_MS, type VaultCheck } from '@skep/model/vault';
-import { findProject } from '@skep/orchestrator/control/find-project';
+import { findProject } from '@skep/orchestrator/core/commands/find-project';
 import {
   dueFollowers,
   storeVaultValue,
   updateFollower,
   vaultSecrets,
   type VaultSecret,
-} from '@skep/orchestrator/control/secret-sources';
+} from '@skep/orchestrator/features/rotation/secret-sources';
 
 import { coded, detailFields } from '../../cluster/audit/audit-detail.ts';
 import { changeEvent, recordRevision } from '../../cluster/audit/service-change.ts';

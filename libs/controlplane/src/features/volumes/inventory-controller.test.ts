@@ -1,4 +1,4 @@
-import { createService, scaleService } from '@skep/orchestrator/control/service';
+import { createService, scaleService } from '@skep/orchestrator/features/services/service';
 import { describe, expect, test, vi } from 'vitest';
 
 import { VolumeReports } from '../../cluster/dispatcher/nodes/volume-reports.ts';

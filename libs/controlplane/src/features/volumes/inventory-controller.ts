@@ -11,7 +11,7 @@ import {
   unsearchedDirectories,
   type Inventory,
 } from '@skep/orchestrator';
-import { endRecovery } from '@skep/orchestrator/control/volumes/volume';
+import { endRecovery } from '@skep/orchestrator/features/volumes/volume';
 import type { StoreEvent, WriteTx } from '@skep/store';
 import { VOLUME_REPORT_MAX } from '@skep/wire';
 

@@ -10,10 +10,10 @@ import {
   type BackupDestinationSpec,
 } from '@skep/model';
 import { defaultAddressPools } from '@skep/model/address-pools';
-import { repeatCaRotationPhase } from '@skep/orchestrator/control/ca-rotation';
-import { createCluster } from '@skep/orchestrator/control/cluster';
-import { adoptRestoreSource } from '@skep/orchestrator/control/restore-source';
-import { beginRecovery } from '@skep/orchestrator/control/volumes/volume';
+import { repeatCaRotationPhase } from '@skep/orchestrator/admin/cluster/ca-rotation';
+import { createCluster } from '@skep/orchestrator/admin/cluster/cluster';
+import { adoptRestoreSource } from '@skep/orchestrator/features/backups/restore-source';
+import { beginRecovery } from '@skep/orchestrator/features/volumes/volume';
 import type { WriteTx } from '@skep/store';
 import { caDigest, newJoinToken, type BootstrapIdentity, type BootstrapSettings } from '@skep/wire';
 import type { Logger } from 'pino';

@@ -1,6 +1,6 @@
 import type { Node } from '@skep/model';
 import { setUnknownLeases } from '@skep/orchestrator';
-import { repeatCaRotationPhase } from '@skep/orchestrator/control/ca-rotation';
+import { repeatCaRotationPhase } from '@skep/orchestrator/admin/cluster/ca-rotation';
 import type { WriteTx } from '@skep/store';
 import type { Logger } from 'pino';
 

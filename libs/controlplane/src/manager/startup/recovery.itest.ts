@@ -3,9 +3,13 @@ import { join } from 'node:path';
 
 import { until } from '@skep/kernel/testing';
 import { certificateConfigOf, patchCertificateConfig } from '@skep/orchestrator';
-import { caRotationProgress, recordCaRotationResult, rotateCa } from '@skep/orchestrator/control/ca-rotation';
-import { updateCluster } from '@skep/orchestrator/control/cluster';
-import { requireCluster } from '@skep/orchestrator/control/resolve';
+import {
+  caRotationProgress,
+  recordCaRotationResult,
+  rotateCa,
+} from '@skep/orchestrator/admin/cluster/ca-rotation';
+import { updateCluster } from '@skep/orchestrator/admin/cluster/cluster';
+import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
 import { caRotationEnv } from '../../cluster/ca-rotation/rotation-env.ts';

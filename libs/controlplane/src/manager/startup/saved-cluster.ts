@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { trustedRootsOf } from '@skep/orchestrator/control/ca-rotation';
+import { trustedRootsOf } from '@skep/orchestrator/admin/cluster/ca-rotation';
 import { Store } from '@skep/store';
 
 import type { RootCa } from '../../cluster/ca/authority.ts';

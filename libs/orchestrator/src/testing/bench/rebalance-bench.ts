@@ -1,7 +1,7 @@
 import { benchOptions, figureTable, type BenchFigure } from '@skep/kernel/testing';
 import type { Placement } from '@skep/model';
 
-import { planRebalance } from '../../rebalance/plan.ts';
+import { planRebalance } from '../../features/rebalance/plan.ts';
 import { populate } from '../populate.ts';
 import { aSpec } from '../test-store.ts';
 

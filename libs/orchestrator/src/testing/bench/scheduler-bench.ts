@@ -1,9 +1,9 @@
 import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 import type { GenericResource, Node, Service, ServiceSpec } from '@skep/model';
 
-import { demandOf } from '../../scheduler/demand.ts';
-import { NodeSet } from '../../scheduler/node-set.ts';
-import { scheduleGroup } from '../../scheduler/schedule.ts';
+import { demandOf } from '../../placement/scheduler/demand.ts';
+import { NodeSet } from '../../placement/scheduler/node-set.ts';
+import { scheduleGroup } from '../../placement/scheduler/schedule.ts';
 import { TestStore, aSpec } from '../test-store.ts';
 
 /**

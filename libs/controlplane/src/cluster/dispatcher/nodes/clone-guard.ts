@@ -1,6 +1,6 @@
 import { errorMessage, isDeepEqual, type Clock, type Timers } from '@skep/kernel';
 import { conditionOf, type Node } from '@skep/model';
-import { withClone } from '@skep/orchestrator/control/node-clones';
+import { withClone } from '@skep/orchestrator/admin/nodes/node-clones';
 import { encodeFrame, type ManagerMessage } from '@skep/wire';
 
 import { CLOSE_POLICY, type Channel } from '../../../transport/channel.ts';

@@ -1,7 +1,7 @@
 import { errorMessage, every, type Clock, type Timers } from '@skep/kernel';
 import { failoverSettingsOf } from '@skep/model';
 import { failoverStageOf, planFailover, type Absence, type Hold } from '@skep/orchestrator';
-import { isInstalling } from '@skep/orchestrator/control/upgrade';
+import { isInstalling } from '@skep/orchestrator/admin/upgrades/upgrade';
 import { ENTRY_CHANGES_MAX, type ReadTx, type WriteTx } from '@skep/store';
 import { PINGED_PEERS_MAX, type ManagerMessage } from '@skep/wire';
 

@@ -1,6 +1,6 @@
 import type { TaskStatus } from '@skep/model';
 import { recordFoundData, recordImageDigest, recordReport } from '@skep/orchestrator';
-import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
+import { latestUpgrade } from '@skep/orchestrator/admin/upgrades/upgrade';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { UpdateContext } from '../../../consensus/state/state-access.ts';

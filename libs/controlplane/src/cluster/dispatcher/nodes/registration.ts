@@ -1,7 +1,7 @@
 import { SwarmError, defined, hostOf, parseIp } from '@skep/kernel';
 import { type Node } from '@skep/model';
 import { interfaceAddressesOf } from '@skep/model/node-addresses';
-import { encryptedLinksOf } from '@skep/orchestrator/control/network-links';
+import { encryptedLinksOf } from '@skep/orchestrator/features/networks/network-links';
 import type { WriteTx } from '@skep/store';
 import { type AgentMessage } from '@skep/wire';
 

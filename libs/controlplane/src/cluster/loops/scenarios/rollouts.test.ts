@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '@skep/model';
-import { scaleService, updateService, withImage } from '@skep/orchestrator/control/service';
+import { scaleService, updateService, withImage } from '@skep/orchestrator/features/services/service';
 import { expect, test } from 'vitest';
 
 import { deploy } from '../testing/cluster-helpers.ts';

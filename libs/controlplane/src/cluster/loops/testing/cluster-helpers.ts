@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '@skep/model';
-import { createService } from '@skep/orchestrator/control/service';
+import { createService } from '@skep/orchestrator/features/services/service';
 
 import { MiniCluster } from './mini-cluster.ts';
 

@@ -20,7 +20,7 @@ import {
   type TaskStatus,
 } from '@skep/model';
 import { recordReport } from '@skep/orchestrator';
-import { createCluster } from '@skep/orchestrator/control/cluster';
+import { createCluster } from '@skep/orchestrator/admin/cluster/cluster';
 import {
   encodeEntry,
   toEntries,

@@ -2,7 +2,7 @@ import { sleep } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { DrilledVolume } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
-import type { OneOffRequest } from '@skep/orchestrator/control/one-off';
+import type { OneOffRequest } from '@skep/orchestrator/features/one-off/one-off';
 import {
   SCRATCH_LABELS,
   checkOf,
@@ -11,7 +11,7 @@ import {
   drillNodes,
   type DrillGroup,
   type DrillSlot,
-} from '@skep/orchestrator/control/stack-restore/plan-drill';
+} from '@skep/orchestrator/features/stack-restore/plan-drill';
 import type { ReadTx } from '@skep/store';
 
 import type { StreamChannel } from '../../../cluster/broker/stream-api.ts';

@@ -1,10 +1,9 @@
-import { expect, vi } from 'vitest';
-
 import { Deployment, STACK_LABEL, type Service, type ServiceSpec } from '@skep/model';
-import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
-import { createService, updateService } from '@skep/orchestrator/control/service';
-import { deployStack } from '@skep/orchestrator/control/stacks/stack';
+import { deploymentsOf } from '@skep/orchestrator/core/commands/deployments';
+import { createService, updateService } from '@skep/orchestrator/features/services/service';
+import { deployStack } from '@skep/orchestrator/features/stacks/stack';
 import type { WriteTx } from '@skep/store';
+import { expect, vi } from 'vitest';
 
 import { setUp } from '../../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec } from '../../../cluster/loops/testing/mini-cluster.ts';

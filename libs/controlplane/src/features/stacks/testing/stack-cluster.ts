@@ -3,8 +3,8 @@ import { setImmediate } from 'node:timers/promises';
 import type { StackSourceView } from '@skep/contract';
 import { type DeploymentState, type Service, type Stack, type Task } from '@skep/model';
 import { recordImageDigest } from '@skep/orchestrator';
-import { deploymentOfRevision } from '@skep/orchestrator/control/deployments/find';
-import { resolveService, resolveStack } from '@skep/orchestrator/control/resolve';
+import { deploymentOfRevision } from '@skep/orchestrator/core/commands/deployments';
+import { resolveService, resolveStack } from '@skep/orchestrator/core/commands/resolve';
 import type { WriteTx } from '@skep/store';
 
 import { MiniCluster } from '../../../cluster/loops/testing/mini-cluster.ts';

@@ -1,6 +1,6 @@
 import type { Node, ServiceSpec, Task, TaskState, UpdateStatus } from '@skep/model';
 import { desiredStateOf, isKept } from '@skep/orchestrator/checkers';
-import { updateService, withImage } from '@skep/orchestrator/control/service';
+import { updateService, withImage } from '@skep/orchestrator/features/services/service';
 
 import { deploy, setUp } from '../../testing/cluster-helpers.ts';
 import { aSpec, type MiniCluster } from '../../testing/mini-cluster.ts';

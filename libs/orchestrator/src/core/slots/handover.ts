@@ -1,0 +1,201 @@
+// One handover for every cause: a challenger is created next to the incumbent, and then wins, waits or loses.
+import { isDeepEqual } from '@skep/kernel';
+import { CRASH_LOOP_COUNT_MIN, hasExited, isServingTask, type Service, type Task } from '@skep/model';
+
+import { isAbandoned } from '../revisions/revisions.ts';
+import { isProven } from '../tasks/proof.ts';
+import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
+import { rolloutPolicy } from '../tasks/rollout-policy.ts';
+import {
+  isActive,
+  isAlive,
+  isAssigned,
+  isAvailable,
+  isNodeReachable,
+  isRunning,
+  mayBeRunning,
+  type Slot,
+} from '../tasks/slot.ts';
+import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { revisionAfter, type Seats } from './seats.ts';
+import { evictionCauseOf, isConstraint, isUpToDate } from './task-fitness.ts';
+import type { SlotInput } from './task-plan.ts';
+
+/** How long a drain or a move waits for a replacement to run, in addition to the start period of its health check. */
+const HANDOVER_TIMEOUT_MS = 300_000;
+
+/** Why an incumbent must leave its node as soon as a challenger can take over. */
+export type Pressure = 'drain' | 'constraint';
+
+/** Returns the time by which a replacement must be running. */
+export const handoverDeadlineMs = ({ createdAtMs, spec }: Task): number =>
+  createdAtMs + HANDOVER_TIMEOUT_MS + (spec.container.healthcheck?.startPeriodNs ?? 0) / 1e6;
+
+/** Whether a challenger of this revision may run next to the incumbent. */
+export const mayOverlap = (revision: Service): boolean => rolloutPolicy(revision).order === 'start-first';
+
+/**
+ * Returns why an incumbent needs a challenger, if it keeps serving until then. A drain must finish, so it waits only with
+ * `start-first`, and not for a challenger that is stuck. A constraint has no timeout, because no user has asked for the stop.
+ */
+export function pressureOn(
+  slot: Slot,
+  { incumbent, challenger }: Seats,
+  input: SlotInput,
+): Pressure | undefined {
+  const isMovable = incumbent !== undefined && input.service.spec.mode.type === 'replicated';
+  const cause = isMovable && mayBeRunning(incumbent) ? evictionCauseOf(incumbent, input) : undefined;
+  if (incumbent === undefined || cause !== 'drain') {
+    return isConstraint(cause) ? 'constraint' : undefined;
+  }
+  const revision = revisionAfter(incumbent, slot, input) ?? input.service;
+  const canWait =
+    isRunning(incumbent) &&
+    mayOverlap(revision) &&
+    isReplaceable(revision) &&
+    input.eviction?.(incumbent) === undefined;
+  const isStuck = challenger === undefined ? isExhausted(slot, 'drain') : isStuckInDrain(challenger, input);
+  return canWait && !isStuck ? 'drain' : undefined;
+}
+
+/** Whether the restart policy has given up on the challengers of a cause. */
+export function isExhausted({ tasks: [latest] }: Slot, cause: Pressure): boolean {
+  return latest?.isChallenger === true && latest.cause === cause && hasExited(latest);
+}
+
+function isStuckInDrain(task: Task, { nowMs }: SlotInput): boolean {
+  const { status, loop, cause } = task;
+  const hasNoNode =
+    status.state === 'pending' && status.err !== undefined && status.reason?.code !== 'sched.adoption';
+  const isFailing = (loop?.count ?? 0) >= CRASH_LOOP_COUNT_MIN || nowMs >= handoverDeadlineMs(task);
+  return cause !== 'update' && (hasNoNode || isFailing);
+}
+
+export interface Contest {
+  readonly slot: Slot;
+  readonly challenger: Task;
+  readonly incumbent: Task | undefined;
+  readonly pressure: Pressure | undefined;
+  /** The incumbent leaves in this pass, and whether the last good revision then gets its seat. */
+  readonly vacancy: 'open' | 'lastGood' | undefined;
+  /** The rollout has chosen this slot. */
+  readonly isNext: boolean;
+}
+
+/** Returns the revision that a challenger must have. Undefined if its cause no longer holds, or yields to another one. */
+export function challengeOf(contest: Contest, input: SlotInput): Service | undefined {
+  const { slot, challenger, incumbent, pressure, vacancy, isNext } = contest;
+  const { service } = input;
+  const isOld = incumbent === undefined || !isUpToDate(incumbent, input);
+  switch (challenger.cause) {
+    case 'drain':
+    case 'constraint':
+      return (vacancy ?? pressure) === undefined || (isNext && pressure === 'constraint')
+        ? undefined
+        : revisionAfter(incumbent ?? challenger, slot, input);
+    case 'move':
+      // It is tied to its node, so it must not become the only task of its slot before that node has it.
+      return isOld ||
+        (vacancy !== undefined && !isAssigned(challenger)) ||
+        !isMoveWorthwhile(challenger, input)
+        ? undefined
+        : service;
+    default:
+      return isOld && !isAbandoned(service) && (pressure !== 'drain' || isAvailable(challenger))
+        ? service
+        : undefined;
+  }
+}
+
+const isMoveWorthwhile = (task: Task, input: SlotInput): boolean =>
+  evictionCauseOf(task, input) === undefined &&
+  (task.status.state !== 'ready' || input.canMove?.() !== false);
+
+/** Decides about a challenger that has neither failed nor lost its node. */
+export function outcomeOf(contest: Contest, input: SlotInput): 'wins' | 'waits' | 'loses' {
+  const { challenger, incumbent, vacancy } = contest;
+  const revision = challengeOf(contest, input);
+  const isHeld = incumbent !== undefined && vacancy === undefined && isRunning(incumbent);
+  const isWanted =
+    revision === input.service
+      ? isUpToDate(challenger, input)
+      : revision && isTaskCurrent(revision, challenger);
+  if (revision === undefined || isWanted !== true) {
+    return isHeld ? 'loses' : outcomeOfRace(contest);
+  }
+  const isCandidate = vacancy === 'lastGood' && challenger.cause === 'update';
+  if ((vacancy !== undefined && !isCandidate) || hasSucceeded(revision, challenger)) {
+    return 'wins';
+  }
+  if (mayOverlap(revision)) {
+    return hasProvedItself(challenger, input) ? 'wins' : 'waits';
+  }
+  // The order has become stop-first after the challenger was allowed to start.
+  if (challenger.desiredState === 'running') {
+    return isAvailable(challenger) || (!isHeld && mayBeRunning(challenger)) ? 'wins' : 'loses';
+  }
+  return isPreparedToTakeOver(contest, input) ? 'wins' : 'waits';
+}
+
+/** A challenger that is no longer needed may be all that runs in its slot, so the first of the two that serves stays. */
+function outcomeOfRace({ challenger, vacancy }: Contest): 'wins' | 'waits' | 'loses' {
+  if (isAvailable(challenger)) {
+    return 'wins';
+  }
+  return vacancy === undefined && mayBeRunning(challenger) ? 'waits' : 'loses';
+}
+
+/** A drain does not wait for the monitor period. */
+const hasProvedItself = (task: Task, { service, node }: SlotInput): boolean =>
+  isAvailable(task) &&
+  isNodeReachable(node(task.nodeId ?? '')) &&
+  (task.cause === 'drain' || isProven(service, task));
+
+function isPreparedToTakeOver({ challenger, incumbent, vacancy }: Contest, input: SlotInput): boolean {
+  if (incumbent === undefined || vacancy !== undefined || !isAlive(incumbent)) {
+    return isReadyToStart(challenger, input);
+  }
+  // An unreachable node cannot stop its task. Only an update goes on without it.
+  const canStop = challenger.cause === 'update' || isNodeReachable(input.node(incumbent.nodeId ?? ''));
+  return (
+    canStop &&
+    (isReadyToStart(challenger, input) || lacksOnlyAddress(challenger, incumbent, input)) &&
+    (!isServingTask(incumbent) || input.takeTurn?.() !== false)
+  );
+}
+
+/** Whether a task's node has prepared it, and only the incumbent keeps it from starting. */
+function isReadyToStart(task: Task, { service, node, hold, nowMs, startBlocker }: SlotInput): boolean {
+  return (
+    task.status.state === 'ready' &&
+    (hold === undefined || task.specVersion !== service.specVersion) &&
+    (task.startAfterMs ?? 0) <= nowMs &&
+    isNodeReachable(node(task.nodeId ?? '')) &&
+    startBlocker?.(task) === undefined
+  );
+}
+
+/** In a full subnet, a replacement cannot be prepared until it gets the address of the old task. */
+function lacksOnlyAddress(task: Task, old: Task, { hold, isOnlyAddressWaiter }: SlotInput): boolean {
+  return (
+    task.cause === 'update' &&
+    task.status.reason?.code === 'sched.network' &&
+    hold === undefined &&
+    isDeepEqual(task.spec.networks, old.spec.networks) &&
+    isDeepEqual(task.endpointPorts, old.endpointPorts) &&
+    isOnlyAddressWaiter?.() === true
+  );
+}
+
+/** Whether a slot is out of service because a challenger has taken over before it ran. A failure ends that. */
+export function isOutOfService({ tasks }: Slot, { service }: SlotInput): boolean {
+  const task = tasks.find((each) => each.isChallenger !== true && isActive(each));
+  const hasFailed = (other: Task): boolean =>
+    other.isChallenger !== true && other.specVersion === task?.specVersion && hasExited(other);
+  return (
+    task?.cause !== undefined &&
+    !isAvailable(task) &&
+    (task.cause !== 'update' || task.specVersion === service.specVersion) &&
+    !tasks.some(hasFailed)
+  );
+}
