@@ -41,6 +41,7 @@ beforeAll(() => {
     '.dependency-cruiser.cjs',
     'libs/model/package.json',
     'oxlint.config.ts',
+    'tools/folder-layers.cjs',
     'tools/lint-syntax.ts',
     'knip.json',
     'tsconfig.base.json',

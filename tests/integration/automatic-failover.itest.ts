@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { present } from '@skep/kernel';
-import { LEASE_MS } from '@skep/model';
+import { LEASE_MS } from '@skep/model/task-lease';
 import { beforeAll, expect, test } from 'vitest';
 
 import { waitSettled } from './cluster-view.ts';

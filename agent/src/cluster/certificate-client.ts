@@ -5,8 +5,9 @@ import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from 'node
 import { parseRoots } from '@skep/io/root-cas';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import { SESSION_LEVEL, DEFAULT_ADDRESS_POOLS } from '@skep/model';
+import { SESSION_LEVEL } from '@skep/model';
 import { isInPools } from '@skep/model/address-pools';
+import { DEFAULT_ADDRESS_POOLS } from '@skep/model/defaults';
 import {
   RpcClient,
   caDigest,

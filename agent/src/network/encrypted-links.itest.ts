@@ -2,7 +2,8 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 import { present } from '@skep/kernel';
-import { wireGuardIdentityOf, type NodeDescription } from '@skep/model';
+import type { NodeDescription } from '@skep/model';
+import { wireGuardIdentityOf } from '@skep/model/network-encryption';
 import type { WireGuardPeer, WireService } from '@skep/wire';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 

@@ -5,7 +5,8 @@ import { fileURLToPath } from 'node:url';
 
 import { present } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
-import { wireGuardIdentityOf, type NodeDescription } from '@skep/model';
+import type { NodeDescription } from '@skep/model';
+import { wireGuardIdentityOf } from '@skep/model/network-encryption';
 import type { WireGuardPeer, WireService } from '@skep/wire';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 

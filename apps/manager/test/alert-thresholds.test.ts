@@ -1,6 +1,5 @@
+import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model/defaults';
 import { expect, onTestFinished, test } from 'vitest';
-
-import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';

@@ -1,9 +1,9 @@
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-
 import type { BodyOf, Client, PreviewView } from '@skep/contract';
 import { GitServer } from '@skep/controlplane/testing';
+import { startAfterOf } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-import { routesOf, startAfterOf } from '@skep/model';
 import { ProjectFixture } from './project-fixture.ts';
 
 // What a branch can make of its preview, with real git. The tests run in order and share state.

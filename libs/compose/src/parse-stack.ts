@@ -1,10 +1,10 @@
-import type { z } from 'zod';
-
-import { PLAIN_LIMITS, NetworkSpec, ObjectName, ServiceSpec, parseConstraint } from '@skep/model';
-
 import { ownValue, withLineFeeds } from '@skep/kernel';
 import { Budget } from '@skep/kernel/budget';
+import { PLAIN_LIMITS, NetworkSpec, ObjectName, ServiceSpec } from '@skep/model';
+import { parseConstraint } from '@skep/model/constraint';
 import { UNCHANGED } from '@skep/model/unchanged';
+import type { z } from 'zod';
+
 import { buildsOf, type StackBuild } from './builds/builds.ts';
 import { builtImagesOf, builtNamesOf } from './builds/built-images.ts';
 import { imageOf, isImageName } from './builds/image-name.ts';

@@ -1,10 +1,5 @@
-import {
-  DEFAULT_STOP_GRACE_NS,
-  effectiveRestartPolicy,
-  effectiveUpdateConfig,
-  type ServiceSpec,
-  type UpdateConfig,
-} from '@skep/model';
+import type { ServiceSpec, UpdateConfig } from '@skep/model';
+import { DEFAULT_STOP_GRACE_NS, effectiveRestartPolicy, effectiveUpdateConfig } from '@skep/model/defaults';
 
 /**
  * Fills in swarmkit's defaults, for `GET /services/{id}?insertDefaults=true`. The stored spec stays as the user wrote

@@ -1,13 +1,13 @@
 import { SwarmError } from '@skep/kernel';
 import {
   STACK_LABEL,
-  routesOf,
   isRunSkipped,
   isJobMode,
   type Service,
   type ServiceMode,
   type ServiceSpec,
 } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import { z } from 'zod';
 
 import { withReadReplicas, withoutReadReplicas } from './autoscaled-replicas.ts';

@@ -1,4 +1,5 @@
-import { defaultClusterSpec, type Network, type Node, type Task } from '@skep/model';
+import type { Network, Node, Task } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
 import { describe, expect, test } from 'vitest';
 
 import { parseBody } from './body.ts';

@@ -23,7 +23,6 @@ export {
 } from './stacks/backup.ts';
 export { formatBackupDestination } from './stacks/backup-origin.ts';
 export { BIND_PROPAGATIONS, isBindPropagation, type BindPropagation } from './containers/bind-propagation.ts';
-export { BIND_RECURSIVE, bindRecursion } from './containers/bind-recursive.ts';
 export {
   CERTIFICATE_BYTES_MAX,
   Certificate,
@@ -43,16 +42,6 @@ export {
   type DnsProvider,
 } from './routes/certificate-config.ts';
 export { certificateChooser, certificateSwitchTimeOf } from './routes/certificate-choice.ts';
-export {
-  formatDomain,
-  hostMatches,
-  isPrivateHost,
-  isWildcardHost,
-  wildcardOf,
-  parseDomain,
-  parseHostName,
-  type Domain,
-} from './base/domain-name.ts';
 export {
   CONSOLE_ROUTE_ID,
   GATED_PROXY_SETTINGS,
@@ -74,18 +63,6 @@ export {
   ServedRoute,
   type DomainHandover,
 } from './routes/route.ts';
-export {
-  DOMAIN_LABEL,
-  isMiddlewareLabel,
-  isRouteLabel,
-  parseNetwork,
-  parseRoutes,
-  hasImplicitPort,
-  standardPortOf,
-  routeLabelOf,
-  hasAccessList,
-  routesOf,
-} from './services/route-labels.ts';
 export { RATE_PERIODS } from './routes/route-basics.ts';
 export { nonHttpProtocolOf } from './routes/non-http-ports.ts';
 export { authServicesOf, domainClaimsOf, type DomainClaim, type RouteOwner } from './cluster/route-table.ts';
@@ -100,16 +77,6 @@ export {
   sessionLevelOf,
 } from './nodes/levels.ts';
 export { Config, ConfigSpec, CONFIG_BYTES_MAX } from './containers/config.ts';
-export {
-  attributeOf,
-  constraintSubject,
-  constraintsOf,
-  matchesConstraint,
-  parseConstraint,
-  parseConstraints,
-  type Constraint,
-  type ConstraintSubject,
-} from './nodes/constraint.ts';
 export { ContainerHook, ContainerHooks, PreStartStep } from './containers/container-hooks.ts';
 export {
   TmpfsOption,
@@ -125,30 +92,6 @@ export {
   SecretReference,
 } from './containers/container-spec.ts';
 export { ContainerTuning, DiskLimit } from './containers/container-tuning.ts';
-export {
-  CRASH_LOOP_COUNT_FAILED,
-  CRASH_LOOP_COUNT_MIN,
-  crashLoopOf,
-  recordExit,
-} from './tasks/crash-loop.ts';
-export {
-  DEFAULT_BACKUP_RETENTION,
-  DEFAULT_ADDRESS_POOLS,
-  DEFAULT_DATA_PATH_PORT,
-  DEFAULT_ALERT_THRESHOLDS,
-  DEFAULT_HISTORY_RETENTION_MS,
-  DEFAULT_LOG_RETENTION,
-  DEFAULT_NODE_CERT_EXPIRY_NS,
-  DEFAULT_STOP_GRACE_NS,
-  DEFAULT_SUBNET_PREFIX_LENGTH,
-  DEFAULT_PORT_TAKEOVER_DELAY_MS,
-  DYNAMIC_PORT_FIRST,
-  DYNAMIC_PORT_LAST,
-  defaultClusterSpec,
-  effectiveRestartPolicy,
-  effectiveStopGraceNs,
-  effectiveUpdateConfig,
-} from './cluster/defaults.ts';
 export {
   Deployment,
   DeploymentChange,
@@ -266,18 +209,6 @@ export {
   type ImageScope,
 } from './sources/project-images.ts';
 export {
-  DEFAULT_NETWORK_KEY_INTERVAL_MS,
-  ENCRYPTED_OPTION,
-  WIREGUARD_LABEL,
-  WIREGUARD_OVERHEAD_BYTES,
-  WIREGUARD_PROBLEM_LABEL,
-  encryptionProblemOf,
-  formatWireGuardLabel,
-  isEncryptedNetwork,
-  isWireGuardKey,
-  wireGuardIdentityOf,
-} from './cluster/network-encryption.ts';
-export {
   IpamConfig,
   Network,
   NetworkSpec,
@@ -330,12 +261,6 @@ export {
   pinnedDigestOf,
   taggedNameOf,
 } from './sources/redeploy.ts';
-export {
-  MANUAL_SCHEDULE,
-  SCHEDULE_LABELS,
-  isAheadOfClock,
-  runsInProgress,
-} from './services/schedule-labels.ts';
 export {
   JobRun,
   JobRunRecord,
@@ -526,24 +451,8 @@ export {
   type BuiltImage,
 } from './sources/build.ts';
 export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel, runsOncePerSlot } from './services/at-most-once.ts';
-export {
-  FAILOVER_LABEL,
-  LEASE_EXPIRED_ERROR,
-  LEASE_MS,
-  hasAutomaticFailover,
-  hasLeaseExpired,
-} from './services/task-lease.ts';
 export { FailoverOverrides, FailoverSettings, failoverSettingsOf } from './cluster/failover.ts';
-export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './services/peer-discovery.ts';
-export { rebalanceChoiceOf } from './services/rebalance-label.ts';
 export { isAnonymousVolumeName } from './volumes/anonymous-volume.ts';
-export {
-  IPV6_DISABLED_LABEL,
-  IPV6_MTU_MIN,
-  dualStackOf,
-  isIpv6Pool,
-  type DualStack,
-} from './networks/dual-stack.ts';
 export { CaRotation, CaRotationResult, ClusterCa, ExternalCaUrls } from './nodes/cluster-ca.ts';
 export { PORT_RANGE_FORMAT, coversPort, parsePortRange, type PortRange } from './base/port-range.ts';
 export { DOCKER_TLS_PORT, DockerListener, dockerPortOf } from './cluster/docker-listener.ts';

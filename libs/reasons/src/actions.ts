@@ -131,6 +131,7 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   roleBinding: text('a role binding', 'une attribution de rôle'),
   roleBindings: text('role bindings', 'les attributions de rôle'),
   roles: text('roles', 'les rôles'),
+  serviceResult: text('the result of a change', 'le résultat d’une modification'),
   rollout: text('an update', 'une mise à jour'),
   routeUsage: text('route traffic', 'le trafic des routes'),
   secondFactor: text('a second factor', 'un second facteur'),

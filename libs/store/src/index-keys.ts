@@ -4,14 +4,12 @@ import {
   STACK_LABEL,
   claimedDomainsOf,
   isActiveTask,
-  hasAccessList,
   isClientRun,
   isTerminalState,
   liveSpecs,
   originServiceIdOf,
   projectOfName,
   retainedSpecs,
-  routesOf,
   slotOrNodeOf,
   sidecarTargetOf,
   startAfterOf,
@@ -30,6 +28,7 @@ import {
 } from '@skep/model';
 import { hasAutoscaleLabels } from '@skep/model/autoscale-labels';
 import { STANDBYS_LABEL, VOLUME_SIZE_LABEL } from '@skep/model/replication';
+import { hasAccessList, routesOf } from '@skep/model/route-labels';
 import { SLEEP_LABEL } from '@skep/model/sleep';
 
 import { isNamed, nameOf, type Kind, type ObjectOf } from './objects.ts';
@@ -188,6 +187,14 @@ type IndexList = readonly (readonly [name: string, keysOf: (object: ObjectOf[Kin
 
 export const indexesOf = (kind: Kind): IndexList => (INDEX_LISTS.get(kind) ?? []) as IndexList;
 
+const haveSameTaskClaims = (a: Task, b: Task): boolean =>
+  a.networks === b.networks &&
+  a.specVersion === b.specVersion &&
+  a.attempt === b.attempt &&
+  isActiveTask(a) === isActiveTask(b) &&
+  (a.slot !== 0 || a.nodeId === b.nodeId) &&
+  isTerminalState(a.status.state) === isTerminalState(b.status.state);
+
 /** Whether two versions of an object are known to have the same index keys. This is the fast path for most updates. */
 export function hasSameKeys(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind]): boolean {
   if (kind !== 'task') {
@@ -315,17 +322,8 @@ function networkClaims(network: Network): readonly string[] {
 /** Whether two versions of an object are known to hold the same claims. If false, the claims must be compared. */
 export function hasSameClaims(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind]): boolean {
   switch (kind) {
-    case 'task': {
-      const [taskA, taskB] = [a as Task, b as Task];
-      return (
-        taskA.networks === taskB.networks &&
-        taskA.specVersion === taskB.specVersion &&
-        taskA.attempt === taskB.attempt &&
-        isActiveTask(taskA) === isActiveTask(taskB) &&
-        (taskA.slot !== 0 || taskA.nodeId === taskB.nodeId) &&
-        isTerminalState(taskA.status.state) === isTerminalState(taskB.status.state)
-      );
-    }
+    case 'task':
+      return haveSameTaskClaims(a as Task, b as Task);
     case 'service': {
       const [serviceA, serviceB] = [a as Service, b as Service];
       return (

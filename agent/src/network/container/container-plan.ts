@@ -9,7 +9,8 @@ import {
   requirePrefix,
   type IpFamily,
 } from '@skep/kernel';
-import { parseEndpointOptions, BRIDGE_OPTION, dualStackOf } from '@skep/model';
+import { parseEndpointOptions, BRIDGE_OPTION } from '@skep/model';
+import { dualStackOf } from '@skep/model/dual-stack';
 import type { WireNetwork } from '@skep/wire';
 
 import { parseLink } from '../../engine/api/link.ts';

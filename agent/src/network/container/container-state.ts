@@ -1,5 +1,5 @@
 import { defined, parseIp, type IpFamily } from '@skep/kernel';
-import { isEncryptedNetwork } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 
 import type { NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
 import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../engine/api/task-label.ts';

@@ -1,4 +1,4 @@
-import type { DualStack } from '@skep/model';
+import type { DualStack } from '@skep/model/dual-stack';
 import type { WireEndpoint, WireService } from '@skep/wire';
 
 import { dualStacksOf } from '../state/ipv6-overlays.ts';

@@ -1,7 +1,11 @@
 import { Mutex } from '@skep/io/concurrency';
 import { sleep } from '@skep/io/timers';
 import { errorMessage, isDeepEqual } from '@skep/kernel';
-import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL, formatWireGuardLabel } from '@skep/model';
+import {
+  WIREGUARD_LABEL,
+  WIREGUARD_PROBLEM_LABEL,
+  formatWireGuardLabel,
+} from '@skep/model/network-encryption';
 import type { WireGuardPeer } from '@skep/wire';
 import type { Logger } from 'pino';
 

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:dgram';
 
 import { resolvesWithin } from '@skep/io/timers';
-import { isWireGuardKey } from '@skep/model';
+import { isWireGuardKey } from '@skep/model/network-encryption';
 
 const PREPARE_ATTEMPTS = 5;
 const PREPARE_TIMEOUT_MS = 100;

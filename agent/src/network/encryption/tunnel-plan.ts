@@ -1,4 +1,4 @@
-import { WIREGUARD_OVERHEAD_BYTES, isEncryptedNetwork } from '@skep/model';
+import { WIREGUARD_OVERHEAD_BYTES, isEncryptedNetwork } from '@skep/model/network-encryption';
 import type { WirePeer } from '@skep/wire';
 
 import { hasEncryptedLinks, isEncryptedLink, type ActiveOverlay } from '../state/active-overlays.ts';

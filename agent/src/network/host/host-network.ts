@@ -1,5 +1,5 @@
 import { defined, isDeepEqual } from '@skep/kernel';
-import { isEncryptedNetwork } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import { isPublicAddress } from '@skep/model/node-addresses';
 
 import type { NameIndex } from '../dns/dns-names.ts';

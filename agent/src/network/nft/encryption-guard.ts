@@ -1,5 +1,5 @@
 import type { IpFamily } from '@skep/kernel';
-import { isEncryptedNetwork } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import type { WirePeer } from '@skep/wire';
 
 import { endpointsOn, hasEncryptedLinks, usablePeers, type ActiveOverlay } from '../state/active-overlays.ts';

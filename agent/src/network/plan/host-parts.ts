@@ -1,6 +1,6 @@
 /** The parts of the plan that follow the host, its peers and its networks. */
 import type { IpFamily } from '@skep/kernel';
-import { isEncryptedNetwork } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import type { WirePeer } from '@skep/wire';
 
 import type { KernelObject, PolicyRule } from '../kernel/kernel-object.ts';

@@ -1,4 +1,5 @@
-import { IPV6_MTU_MIN, WIREGUARD_OVERHEAD_BYTES, isEncryptedNetwork } from '@skep/model';
+import { IPV6_MTU_MIN } from '@skep/model/dual-stack';
+import { WIREGUARD_OVERHEAD_BYTES, isEncryptedNetwork } from '@skep/model/network-encryption';
 import type { WireNetwork } from '@skep/wire';
 
 import type { FlowTarget } from '../conntrack/stale-flows.ts';

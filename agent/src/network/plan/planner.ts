@@ -1,4 +1,4 @@
-import { isEncryptedNetwork } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import type { WireEndpoint } from '@skep/wire';
 
 import { planUdpPorts } from '../conntrack/udp-ports.ts';

@@ -1,5 +1,6 @@
 /** The parts of the plan that follow the cluster's tasks: routes to endpoints, and load balancing. */
-import { isEncryptedNetwork, type PortConfig } from '@skep/model';
+import type { PortConfig } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import { targetKeyOf, type WireEndpoint, type WirePeer, type WireService } from '@skep/wire';
 
 import { flowTargetOf } from '../conntrack/stale-flows.ts';

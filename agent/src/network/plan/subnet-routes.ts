@@ -1,4 +1,4 @@
-import { isEncryptedNetwork } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import type { WireNetwork } from '@skep/wire';
 
 import { MAIN_TABLE, type Route } from '../kernel/kernel-object.ts';

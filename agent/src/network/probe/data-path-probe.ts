@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { defined, errorMessage, poll, type Timers } from '@skep/kernel';
-import { isEncryptedNetwork } from '@skep/model';
-import { type AgentMessage, type DataPathResult } from '@skep/wire';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
+import type { AgentMessage, DataPathResult } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import { isEncryptedLink, usablePeers } from '../state/active-overlays.ts';

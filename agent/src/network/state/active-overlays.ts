@@ -1,5 +1,6 @@
 import { containsIp, parseIp, parsePrefix, type IpFamily } from '@skep/kernel';
-import { dualStackOf, isEncryptedNetwork } from '@skep/model';
+import { dualStackOf } from '@skep/model/dual-stack';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import type { WireEndpoint, WireNetwork, WirePeer } from '@skep/wire';
 
 import { overlayPools } from './ipv6-overlays.ts';

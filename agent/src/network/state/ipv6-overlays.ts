@@ -1,4 +1,4 @@
-import { dualStackOf, type DualStack } from '@skep/model';
+import { dualStackOf, type DualStack } from '@skep/model/dual-stack';
 import type { WireNetwork } from '@skep/wire';
 
 /** Returns the subnets of an overlay network, of both families. */

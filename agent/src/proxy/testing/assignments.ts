@@ -1,4 +1,4 @@
-import { parseRoutes } from '@skep/model';
+import { parseRoutes } from '@skep/model/route-labels';
 import type { WireEndpoint, WireRoutes } from '@skep/wire';
 
 import type { ProxyAssignment } from '../plan/proxy-input.ts';

@@ -9,7 +9,8 @@ import {
   requireIp,
   unwrap,
 } from '@skep/kernel';
-import { DEFAULT_DATA_PATH_PORT, IMAGE_PORT_LABEL } from '@skep/model';
+import { IMAGE_PORT_LABEL } from '@skep/model';
+import { DEFAULT_DATA_PATH_PORT } from '@skep/model/defaults';
 import { IMAGE_PORT_DEFAULT } from '@skep/wire';
 
 import { deviceNames, dockerSwarmState, type DockerSwarmState } from '../../network/kernel/docker-engine.ts';

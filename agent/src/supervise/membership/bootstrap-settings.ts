@@ -1,11 +1,11 @@
 import { SwarmError, defined } from '@skep/kernel';
-import { DEFAULT_SUBNET_PREFIX_LENGTH } from '@skep/model';
 import { assertValidPools } from '@skep/model/address-pools';
+import { DEFAULT_SUBNET_PREFIX_LENGTH } from '@skep/model/defaults';
 import { rangesOf } from '@skep/model/host-ranges';
 import { isPublicAddress } from '@skep/model/node-addresses';
 import type { BootstrapSettings } from '@skep/wire';
-import type { NodeAddresses } from '../address/address.ts';
 
+import type { NodeAddresses } from '../address/address.ts';
 import type { SwarmInitOptions } from './node-control.ts';
 
 /** Returns the settings that the first manager reads to create a cluster. @throws SwarmError for an invalid pool. */

@@ -3,9 +3,10 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 
 import { SwarmError, parseHostPort, unwrap } from '@skep/kernel';
+import { PREVIOUS_RELEASE } from '@skep/model';
+import { DEFAULT_DATA_PATH_PORT } from '@skep/model/defaults';
 import { ADDRESS_CHECK_TIMEOUT_MS, type RpcResponse } from '@skep/wire';
 
-import { PREVIOUS_RELEASE, DEFAULT_DATA_PATH_PORT } from '@skep/model';
 import { fetchJoinInfo, type JoinChecks } from '../../cluster/certificate-client.ts';
 import { chooseAddresses, hostAddresses, managerAddress } from '../address/address.ts';
 import {

@@ -1,9 +1,9 @@
-import type { Logger } from 'pino';
-
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, errorMessage, every, type Timers } from '@skep/kernel';
-import { LEASE_EXPIRED_ERROR, LEASE_MS, isTerminalState, type Task, type TaskStatus } from '@skep/model';
+import { isTerminalState, type Task, type TaskStatus } from '@skep/model';
+import { LEASE_EXPIRED_ERROR, LEASE_MS } from '@skep/model/task-lease';
 import type { LeaseRequest, LeaseResponse } from '@skep/wire';
+import type { Logger } from 'pino';
 
 import type { StartOptions } from '../../engine/api/container-api.ts';
 import type { LeaseGuard } from './lease-guard.ts';

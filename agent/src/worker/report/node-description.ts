@@ -1,19 +1,19 @@
 import { machine } from 'node:os';
-import {
-  HOST_ADDRESSES_LABEL,
-  HOST_ADDRESSES_MAX,
-  HOST_IPV6_ADDRESSES_LABEL,
-} from '@skep/model/node-addresses';
 
 import {
   HOST_NETWORKS_LABEL,
-  IPV6_DISABLED_LABEL,
   LOG_DRIVER_NAMES,
   SESSION_LEVEL_LABEL,
   SESSION_LEVEL,
   type NodeDescription,
 } from '@skep/model';
+import { IPV6_DISABLED_LABEL } from '@skep/model/dual-stack';
 import { LOCAL_SUBNETS_LABEL } from '@skep/model/host-ranges';
+import {
+  HOST_ADDRESSES_LABEL,
+  HOST_ADDRESSES_MAX,
+  HOST_IPV6_ADDRESSES_LABEL,
+} from '@skep/model/node-addresses';
 
 import type { EngineApi } from '../../engine/api/engine-api.ts';
 import { DEFAULT_POOLS } from '../../network/address/pools.ts';

@@ -1,15 +1,8 @@
-import type { Logger } from 'pino';
-
 import { KeyedMutex, Mutex } from '@skep/io/concurrency';
 import { isDiskFull } from '@skep/io/fs';
 import { SwarmError, defined, errorMessage, poll, isSwarmError, type Timers } from '@skep/kernel';
-import {
-  DEFAULT_LOG_RETENTION,
-  STACK_LABEL,
-  describeLogRetention,
-  isLogReadable,
-  type LogSettings,
-} from '@skep/model';
+import { STACK_LABEL, describeLogRetention, isLogReadable, type LogSettings } from '@skep/model';
+import { DEFAULT_LOG_RETENTION } from '@skep/model/defaults';
 import {
   RETAINED_TASKS_MAX,
   filterRetainedTasks,
@@ -19,6 +12,7 @@ import {
   type RetainedService,
   type RetainedTask,
 } from '@skep/wire';
+import type { Logger } from 'pino';
 
 import type {
   ContainerApi,

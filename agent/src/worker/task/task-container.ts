@@ -1,6 +1,5 @@
 import { SwarmError, defined } from '@skep/kernel';
 import {
-  effectiveStopGraceNs,
   expandTemplate,
   isBindPropagation,
   isPredefinedNetwork,
@@ -13,6 +12,7 @@ import {
   type Task,
   type TemplateContext,
 } from '@skep/model';
+import { effectiveStopGraceNs } from '@skep/model/defaults';
 import { ignoredEndpointOptions, withoutOptions } from '@skep/model/ignored-options';
 import { LOG_SETTINGS_ID } from '@skep/wire';
 

@@ -1,7 +1,7 @@
-import type { Logger } from 'pino';
-
 import { defined, errorMessage, type Timers } from '@skep/kernel';
-import { effectiveStopGraceNs, type ContainerHook, type Task, type TaskStatus } from '@skep/model';
+import type { ContainerHook, Task, TaskStatus } from '@skep/model';
+import { effectiveStopGraceNs } from '@skep/model/defaults';
+import type { Logger } from 'pino';
 
 import type { ExecApi, ExecConfig } from '../../engine/api/exec-api.ts';
 import { lastLines } from '../../process/last-lines.ts';

@@ -1,7 +1,6 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import type { SwarmError } from '@skep/kernel';
 import {
-  LEASE_EXPIRED_ERROR,
   compareTaskStates,
   isTerminalState,
   replicaStepsOf,
@@ -10,6 +9,7 @@ import {
   type TaskState,
   type TaskStatus,
 } from '@skep/model';
+import { LEASE_EXPIRED_ERROR } from '@skep/model/task-lease';
 import type { WireTask } from '@skep/wire';
 
 import type { HealthState } from '../../engine/api/container-api.ts';

@@ -1,7 +1,7 @@
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-
 import type { FindingView } from '@skep/contract';
-import { routesOf, type Node, type Service, type Task } from '@skep/model';
+import type { Node, Service, Task } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { terminalReader } from '../terminal/locale.ts';
 

@@ -1,6 +1,6 @@
+import type { Node } from '@skep/model';
+import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL } from '@skep/model/network-encryption';
 import { expect, test } from 'vitest';
-
-import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL, type Node } from '@skep/model';
 
 import { rotationProgress } from './network-keys.ts';
 

@@ -1,4 +1,5 @@
-import { wireGuardIdentityOf, type Node } from '@skep/model';
+import type { Node } from '@skep/model';
+import { wireGuardIdentityOf } from '@skep/model/network-encryption';
 import { formatNodeNames } from '@skep/reasons';
 
 import { print } from '../terminal/output.ts';

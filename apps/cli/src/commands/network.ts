@@ -1,6 +1,7 @@
 import type { NetworkView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import { isEncryptedNetwork, type NetworkSpec } from '@skep/model';
+import type { NetworkSpec } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 
 import { keyValues } from '../flags/parse.ts';
 import { print, printList, shortId, type ListOptions } from '../terminal/output.ts';

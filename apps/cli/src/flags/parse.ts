@@ -14,9 +14,7 @@ import {
 import { hasUnterminatedQuote, splitWords } from '@skep/kernel/split-words';
 import {
   PLAIN_LIMITS,
-  bindRecursion,
   parseBooleanOption,
-  BIND_RECURSIVE,
   Mount,
   PortConfig,
   type ContainerSpec,
@@ -24,6 +22,7 @@ import {
   type NetworkAttachmentConfig,
   type ServiceMode,
 } from '@skep/model';
+import { BIND_RECURSIVE, bindRecursion } from '@skep/model/bind-recursive';
 import { VARIABLE_TARGET_PREFIX, variableNameProblem } from '@skep/model/secret-variables';
 
 import { note } from '../terminal/output.ts';

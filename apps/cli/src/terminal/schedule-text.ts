@@ -1,5 +1,6 @@
 import { formatDurationMs } from '@skep/kernel';
-import { runsInProgress, type ScheduleState } from '@skep/model';
+import type { ScheduleState } from '@skep/model';
+import { runsInProgress } from '@skep/model/schedule-labels';
 
 /** Formats a time in a time zone, such as `2026-03-29 03:30:00`. */
 export function formatZonedTime(atMs: number, timeZone: string): string {

@@ -1,11 +1,11 @@
 import { accessSync, constants } from 'node:fs';
 import { isIP } from 'node:net';
 
-import { InvalidArgumentError, type Command, type Option } from 'commander';
-
 import { errorMessage, parseBytes, parseDurationMs, parsePrefix, type Result } from '@skep/kernel';
-import { parseDomain, parseHostName, parseConstraint } from '@skep/model';
+import { parseConstraint } from '@skep/model/constraint';
+import { parseDomain, parseHostName } from '@skep/model/domain-name';
 import { patternError } from '@skep/model/log-search';
+import { InvalidArgumentError, type Command, type Option } from 'commander';
 
 import { parseHost } from '../connection/target.ts';
 import { parseContexts, parseOutput, parseSecrets } from '../flags/build.ts';

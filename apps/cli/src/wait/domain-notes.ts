@@ -1,5 +1,5 @@
 import { isSwarmError } from '@skep/kernel';
-import { routesOf } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 
 import type { Connection } from '../connection/connection.ts';
 import { note, noteWarnings } from '../terminal/output.ts';

@@ -1,7 +1,8 @@
 // Describes a service during a wait. Nothing here decides a result.
 import type { ServiceResult, ServiceView } from '@skep/contract';
 import { formatDurationMs } from '@skep/kernel';
-import { effectiveRestartPolicy, isTerminalState, isUpdatePaused, isUpdating, type Task } from '@skep/model';
+import { isTerminalState, isUpdatePaused, isUpdating, type Task } from '@skep/model';
+import { effectiveRestartPolicy } from '@skep/model/defaults';
 import { activeStageOf, taskRoleOf } from '@skep/model/staged-update';
 import {
   explainReason,

@@ -53,7 +53,7 @@ export async function readVerdict({ client }: Pick<Connection, 'client'>, change
       await client.call('getServiceResult', { params: { service: id }, query, headers: LINEARIZABLE }),
     );
   } catch (error) {
-    if (isSwarmError(error, 'not_found') && error.details?.['reason'] !== 'unknown_route') {
+    if (isSwarmError(error, 'not_found') && error.details['reason'] !== 'unknown_route') {
       return { state: 'superseded', hasEnded: true, isRemoved: true, services: new Map() };
     }
     throw error;

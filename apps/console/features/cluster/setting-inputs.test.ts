@@ -1,7 +1,7 @@
-import { expect, test } from 'vitest';
-
 import type { ClusterRow } from '@skep/contract';
-import { DEFAULT_CLUSTER_SETTINGS, defaultClusterSpec, failoverSettingsOf } from '@skep/model';
+import { DEFAULT_CLUSTER_SETTINGS, failoverSettingsOf } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
+import { expect, test } from 'vitest';
 
 import { readEdits, settingInputs } from './setting-inputs.ts';
 

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
 
 import { plainAddress } from '@skep/kernel';
-import { isPrivateHost } from '@skep/model';
+import { isPrivateHost } from '@skep/model/domain-name';
 import { isPublicAddress } from '@skep/model/node-addresses';
 
 const MALFORMED = 'invalid';

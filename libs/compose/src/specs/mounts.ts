@@ -1,12 +1,6 @@
 import { defined, parseBytes } from '@skep/kernel';
-import {
-  STACK_LABEL,
-  bindRecursion,
-  volumeDriverProblem,
-  type ImageMount,
-  type Mount,
-  type ServiceSpec,
-} from '@skep/model';
+import { STACK_LABEL, volumeDriverProblem, type ImageMount, type Mount, type ServiceSpec } from '@skep/model';
+import { bindRecursion } from '@skep/model/bind-recursive';
 
 import { isImageName } from '../builds/image-name.ts';
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';

@@ -2,7 +2,6 @@ import { defined } from '@skep/kernel';
 import {
   BRIDGE_OPTION,
   STACK_LABEL,
-  isIpv6Pool,
   staticAddressProblem,
   overlayOptionProblem,
   parseSidecarNetwork,
@@ -11,6 +10,7 @@ import {
   type NetworkSpec,
   type TaskSpec,
 } from '@skep/model';
+import { isIpv6Pool } from '@skep/model/dual-stack';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import { noEffect } from '../diagnostics/warnings.ts';

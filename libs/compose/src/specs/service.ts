@@ -1,7 +1,6 @@
 import { defined } from '@skep/kernel';
 import {
   LOG_DRIVER_NAMES,
-  routesOf,
   describeLogDriverProblem,
   isRemoteLogDriver,
   logDriverProblem,
@@ -17,6 +16,7 @@ import {
   type TaskSpec,
 } from '@skep/model';
 import { EXPOSE_LABEL, onlyTcpPort } from '@skep/model/port-readiness';
+import { routesOf } from '@skep/model/route-labels';
 
 import { runImageOf } from '../builds/built-images.ts';
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';

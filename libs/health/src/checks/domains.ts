@@ -1,5 +1,6 @@
 import type { Steps } from '@skep/kernel';
-import { formatDomain, proxySettingsOf } from '@skep/model';
+import { proxySettingsOf } from '@skep/model';
+import { formatDomain } from '@skep/model/domain-name';
 import type { Family, Reason } from '@skep/reasons';
 
 import type { CheckResult, ClusterState } from '../check.ts';

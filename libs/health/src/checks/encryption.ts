@@ -1,4 +1,4 @@
-import { encryptionProblemOf } from '@skep/model';
+import { encryptionProblemOf } from '@skep/model/network-encryption';
 import { formatNames, nodeName } from '@skep/reasons';
 
 import type { CheckResult, ClusterState } from '../check.ts';

@@ -1,10 +1,5 @@
-import {
-  constraintSubject,
-  constraintsOf,
-  matchesConstraint,
-  type Node,
-  type ServiceSpec,
-} from '@skep/model';
+import type { Node, ServiceSpec } from '@skep/model';
+import { constraintSubject, constraintsOf, matchesConstraint } from '@skep/model/constraint';
 import { formatNames } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

@@ -1,4 +1,5 @@
-import { hasAutomaticFailover, type Node } from '@skep/model';
+import type { Node } from '@skep/model';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 import { LEASE_MANAGERS_MIN } from '@skep/orchestrator';
 import { faultTolerance, formatNames, nodeProblem, quorumLossReason } from '@skep/reasons';
 

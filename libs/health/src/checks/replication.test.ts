@@ -1,16 +1,15 @@
-import { expect, test } from 'vitest';
-
 import {
   DEFAULT_CLUSTER_SETTINGS,
   VolumeSetProblem,
-  defaultClusterSpec,
   type Standby,
   type Volume,
   type VolumeSet,
 } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
 import { explainReason } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 import { Store, type WriteTx } from '@skep/store';
+import { expect, test } from 'vitest';
 
 import { DAY_MS } from '../time.ts';
 import { checkReplication } from './replication.ts';

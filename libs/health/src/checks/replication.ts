@@ -1,6 +1,5 @@
 import { formatDurationMs } from '@skep/kernel';
 import {
-  hasAutomaticFailover,
   isNodeLocal,
   volumeIdOf,
   type FindingSeverity,
@@ -12,6 +11,7 @@ import {
   type VolumeSetProblem,
 } from '@skep/model';
 import { isRetiredSet } from '@skep/model/standby';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 import {
   VolumeIndex,
   activeStandbys,

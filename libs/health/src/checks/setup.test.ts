@@ -1,23 +1,21 @@
-import { describe, expect, test } from 'vitest';
-
 import {
   DEFAULT_CLUSTER_SETTINGS,
   SESSION_LEVEL,
   SESSION_LEVEL_LABEL,
-  WIREGUARD_LABEL,
-  WIREGUARD_PROBLEM_LABEL,
   HOST_NETWORKS_LABEL,
-  defaultClusterSpec,
   type Cluster,
   type Node,
   type Service,
   type User,
   type Volume,
 } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
+import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL } from '@skep/model/network-encryption';
 import { certificateConfigOf, patchCertificateConfig } from '@skep/orchestrator';
 import { explainReason } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 import { Store, type ReadTx, type WriteTx } from '@skep/store';
+import { describe, expect, test } from 'vitest';
 
 import type { CheckResult } from '../check.ts';
 import { checkEncryption } from './encryption.ts';

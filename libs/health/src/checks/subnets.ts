@@ -1,6 +1,7 @@
 import { formatPrefix, overlapsPrefix, requirePrefix } from '@skep/kernel';
-import { DEFAULT_ADDRESS_POOLS, type Network } from '@skep/model';
+import type { Network } from '@skep/model';
 import { DOCKER_ADDRESS_POOL, followsPools, isInPools } from '@skep/model/address-pools';
+import { DEFAULT_ADDRESS_POOLS } from '@skep/model/defaults';
 import { isSummaryRoute, likelyVpcOf, rangesOfNode } from '@skep/model/host-ranges';
 import { formatNames, nodeName, stackOf } from '@skep/reasons';
 

@@ -1,6 +1,5 @@
 import { formatBytes } from '@skep/kernel';
 import {
-  DEFAULT_ALERT_THRESHOLDS,
   conditionOf,
   shownDesiredState,
   type AlertThresholds,
@@ -8,6 +7,7 @@ import {
   type Service,
   type Subject,
 } from '@skep/model';
+import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model/defaults';
 import { formatNames } from '@skep/reasons';
 
 import type { CheckResult, ClusterState } from '../check.ts';

@@ -2,7 +2,6 @@ import { mapInSteps, runSteps, type Steps } from '@skep/kernel';
 import {
   certificateChooser,
   domainClaimsOf,
-  formatDomain,
   isServingTask,
   routeIdOf,
   terminatesTls,
@@ -12,13 +11,14 @@ import {
   type Subject,
   type Task,
 } from '@skep/model';
+import { formatDomain } from '@skep/model/domain-name';
 import { isAwaitingPort } from '@skep/model/port-readiness';
 import { isReadyTask } from '@skep/model/readiness-check';
+import { liveTasksOf } from '@skep/model/staged-update';
 import { routeOwnersOf, routeTargetOf, trafficSpecOf, type StoredRouteOwner } from '@skep/orchestrator';
 import { stackOf, type Reason } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { liveTasksOf } from '@skep/model/staged-update';
 import type { ClusterState, RouteOutcome } from '../check.ts';
 import { serviceSubject } from '../subjects.ts';
 import { middlewareFinder } from './middleware-reasons.ts';

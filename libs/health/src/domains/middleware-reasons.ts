@@ -1,4 +1,5 @@
-import { authServicesOf, formatDomain, type DomainClaim } from '@skep/model';
+import { authServicesOf, type DomainClaim } from '@skep/model';
+import { formatDomain } from '@skep/model/domain-name';
 import type { StoredRouteOwner } from '@skep/orchestrator';
 import type { Reason } from '@skep/reasons';
 

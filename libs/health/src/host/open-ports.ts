@@ -1,5 +1,6 @@
 import { hostOf } from '@skep/kernel';
-import { isEncryptedNetwork, type Cluster, type Network, type Node } from '@skep/model';
+import type { Cluster, Network, Node } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import { dataPathAddressOf, interfaceAddressesOf, isPublicAddress } from '@skep/model/node-addresses';
 import { NODE_PORTS_LABEL, parseNodePorts } from '@skep/model/reserved-ports';
 import type { Reason } from '@skep/reasons';

@@ -3,12 +3,12 @@ import {
   DEFAULT_CLUSTER_SETTINGS,
   SESSION_LEVEL,
   SESSION_LEVEL_LABEL,
-  defaultClusterSpec,
   type Cluster,
   type Node,
   type NodeSpec,
   type ServiceSpec,
 } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
 import { Store, encodeEntry, toEntry, type ReadTx, type WriteTx } from '@skep/store';
 
 import { createCluster } from '../admin/cluster/cluster.ts';

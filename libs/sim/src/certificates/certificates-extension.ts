@@ -6,7 +6,8 @@ import {
   type CertificatePorts,
 } from '@skep/controlplane/certificates';
 import { defined } from '@skep/kernel';
-import { DEFAULT_CERTIFICATE_SETTINGS, isWildcardHost, type Certificate } from '@skep/model';
+import { DEFAULT_CERTIFICATE_SETTINGS, type Certificate } from '@skep/model';
+import { isWildcardHost } from '@skep/model/domain-name';
 import { patchCertificateConfig } from '@skep/orchestrator';
 import { Violation } from '@skep/orchestrator/checkers';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';

@@ -48,9 +48,8 @@ export class AnytimeReleaseIsMonitored {
     if (service === undefined) {
       return;
     }
-    const { image } = service.spec.task.container;
     this.#nowMs = nowMs;
-    this.#goodImage ??= image;
+    this.#goodImage ??= service.spec.task.container.image;
     this.#requested.onApplied(tx, events);
     for (const event of events) {
       if (event.kind === 'task' && event.new?.serviceId === service.id) {
@@ -60,6 +59,11 @@ export class AnytimeReleaseIsMonitored {
         }
       }
     }
+    this.#checkVerdicts(tx, events, service);
+  }
+
+  #checkVerdicts(tx: ReadTx, events: readonly StoreEvent[], service: Service): void {
+    const { image } = service.spec.task.container;
     for (const event of events) {
       if (
         event.kind === 'service' &&

@@ -1,6 +1,7 @@
 import type { LeasePorts } from '@skep/controlplane/parts';
 import type { Prng } from '@skep/kernel';
-import { FAILOVER_LABEL, hasLeaseExpired, sidecarNetwork, type Mount, type ServiceSpec } from '@skep/model';
+import { sidecarNetwork, type Mount, type ServiceSpec } from '@skep/model';
+import { FAILOVER_LABEL, hasLeaseExpired } from '@skep/model/task-lease';
 import { Violation } from '@skep/orchestrator/checkers';
 import { createService, restartService } from '@skep/orchestrator/features/services/service';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';

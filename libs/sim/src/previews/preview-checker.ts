@@ -1,5 +1,6 @@
 import type { CommitStatus } from '@skep/controlplane/forge';
-import { STACK_LABEL, routesOf, type Preview, type PreviewSettings, type Service } from '@skep/model';
+import { STACK_LABEL, type Preview, type PreviewSettings, type Service } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import { Violation } from '@skep/orchestrator/checkers';
 import { previewSettingsOf } from '@skep/orchestrator/features/previews/preview-state';
 import type { ReadTx, StoreEvent } from '@skep/store';

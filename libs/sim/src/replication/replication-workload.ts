@@ -1,6 +1,7 @@
 import { newObjectId, type Prng } from '@skep/kernel';
-import { FAILOVER_LABEL, isTransferActive, type ServiceSpec, type Volume } from '@skep/model';
+import { isTransferActive, type ServiceSpec, type Volume } from '@skep/model';
 import { MAX_LAG_LABEL, STANDBYS_LABEL } from '@skep/model/replication';
+import { FAILOVER_LABEL } from '@skep/model/task-lease';
 import { problemOf, VolumeIndex, type SetReports } from '@skep/orchestrator';
 import { updateNode } from '@skep/orchestrator/admin/nodes/node';
 import { createService, updateService } from '@skep/orchestrator/features/services/service';

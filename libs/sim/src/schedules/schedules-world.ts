@@ -1,5 +1,6 @@
 import { defined, type Prng } from '@skep/kernel';
-import { SCHEDULE_LABELS, runsInProgress, type Service, type ServiceSpec, type Task } from '@skep/model';
+import type { Service, ServiceSpec, Task } from '@skep/model';
+import { SCHEDULE_LABELS, runsInProgress } from '@skep/model/schedule-labels';
 import { Violation } from '@skep/orchestrator/checkers';
 import {
   cancelRun,

@@ -1,14 +1,8 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { SleepController, type SleepPorts } from '@skep/controlplane/sleep';
 import type { Prng } from '@skep/kernel';
-import {
-  STACK_LABEL,
-  START_AFTER_LABEL,
-  isServingTask,
-  routeIdOf,
-  routesOf,
-  type ServiceSpec,
-} from '@skep/model';
+import { STACK_LABEL, START_AFTER_LABEL, isServingTask, routeIdOf, type ServiceSpec } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import { Violation } from '@skep/orchestrator/checkers';
 import { createService, restartService, scaleService } from '@skep/orchestrator/features/services/service';
 import { wakeService } from '@skep/orchestrator/features/sleep/sleep';

@@ -1,4 +1,5 @@
-import { DEFAULT_CLUSTER_SETTINGS, defaultClusterSpec } from '@skep/model';
+import { DEFAULT_CLUSTER_SETTINGS } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
 import { createCluster } from '@skep/orchestrator/admin/cluster/cluster';
 import type { WriteTx } from '@skep/store';
 

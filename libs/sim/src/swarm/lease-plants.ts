@@ -2,7 +2,7 @@
 import type { LeaseGuard } from '@skep/agent/worker';
 import type { LeasePorts } from '@skep/controlplane/parts';
 import { SwarmError } from '@skep/kernel';
-import { LEASE_MS } from '@skep/model';
+import { LEASE_MS } from '@skep/model/task-lease';
 import { expiryDelayMs, isLeaseHolder } from '@skep/orchestrator';
 import type { LeaseRequest, LeaseResponse } from '@skep/wire';
 

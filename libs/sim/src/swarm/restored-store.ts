@@ -1,4 +1,4 @@
-import { hasAutomaticFailover } from '@skep/model';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 import { setUnknownLeases } from '@skep/orchestrator';
 import { Store, encodeEntry, toEntry } from '@skep/store';
 

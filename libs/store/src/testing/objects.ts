@@ -1,11 +1,5 @@
-import {
-  DEFAULT_CLUSTER_SETTINGS,
-  defaultClusterSpec,
-  type Cluster,
-  type Node,
-  type Service,
-  type Task,
-} from '@skep/model';
+import { DEFAULT_CLUSTER_SETTINGS, type Cluster, type Node, type Service, type Task } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
 
 import type { NewObject } from '../tx.ts';
 

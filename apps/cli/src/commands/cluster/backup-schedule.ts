@@ -1,6 +1,7 @@
 import type { BackupScheduleView, BodyOf, Client, ResponseOf } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs, unwrap } from '@skep/kernel';
-import { DEFAULT_BACKUP_RETENTION, formatBackupDestination } from '@skep/model';
+import { formatBackupDestination } from '@skep/model';
+import { DEFAULT_BACKUP_RETENTION } from '@skep/model/defaults';
 
 import { ago, note, noteWarnings, print } from '../../terminal/output.ts';
 import type { Command } from '../command.ts';

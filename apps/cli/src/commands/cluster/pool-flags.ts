@@ -1,6 +1,6 @@
 import { defined } from '@skep/kernel';
-import { DEFAULT_ADDRESS_POOLS } from '@skep/model';
 import type { PoolSettings } from '@skep/model/address-pools';
+import { DEFAULT_ADDRESS_POOLS } from '@skep/model/defaults';
 
 import { collect, type Command } from '../command.ts';
 

@@ -1,6 +1,7 @@
 import type { ServiceView } from '@skep/contract';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
-import { SCHEDULE_LABELS, splitCronZone, type JobRun, type ScheduleState } from '@skep/model';
+import { splitCronZone, type JobRun, type ScheduleState } from '@skep/model';
+import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { settingText } from '@skep/model/settings';
 import { principalName } from '@skep/reasons';
 

@@ -1,14 +1,7 @@
 import { SwarmError, defined, unwrap } from '@skep/kernel';
-import {
-  DOMAIN_LABEL,
-  formatDomain,
-  isRouteLabel,
-  parseDomain,
-  routeLabelOf,
-  routesOf,
-  type Domain,
-  type ServiceSpec,
-} from '@skep/model';
+import type { ServiceSpec } from '@skep/model';
+import { formatDomain, parseDomain, type Domain } from '@skep/model/domain-name';
+import { DOMAIN_LABEL, isRouteLabel, routeLabelOf, routesOf } from '@skep/model/route-labels';
 
 import { splitPair } from '../../flags/parse.ts';
 

@@ -1,6 +1,7 @@
 import type { Client, ExplainView, FindingView, ServiceView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import { ObjectName, hostMatches } from '@skep/model';
+import { ObjectName } from '@skep/model';
+import { hostMatches } from '@skep/model/domain-name';
 import { overlayNodeIds } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';

@@ -1,5 +1,6 @@
 import { SwarmError, hostOf } from '@skep/kernel';
-import { parseConstraint, type Labels, type Node } from '@skep/model';
+import type { Labels, Node } from '@skep/model';
+import { parseConstraint } from '@skep/model/constraint';
 
 import type { SourceNode } from '../docker/objects.ts';
 import { blocker, difference, type Finding } from './findings.ts';

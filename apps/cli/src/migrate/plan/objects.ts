@@ -1,12 +1,7 @@
 import type { DockerPayload } from '@skep/docker-api';
 import { overlapsPrefix, parsePrefix } from '@skep/kernel';
-import {
-  STACK_LABEL,
-  isEncryptedNetwork,
-  type Labels,
-  type NetworkSpec,
-  type ServiceSpec,
-} from '@skep/model';
+import { STACK_LABEL, type Labels, type NetworkSpec, type ServiceSpec } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 
 import type { SourceState } from '../docker/objects.ts';
 import { blocker, difference, risk, type Finding, type Risk } from './findings.ts';

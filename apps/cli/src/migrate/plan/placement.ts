@@ -1,13 +1,7 @@
 import { isDeepEqual } from '@skep/kernel';
-import {
-  constraintSubject,
-  constraintsOf,
-  encryptionProblemOf,
-  isEncryptedNetwork,
-  matchesConstraint,
-  type Node,
-  type ServiceSpec,
-} from '@skep/model';
+import type { Node, ServiceSpec } from '@skep/model';
+import { constraintSubject, constraintsOf, matchesConstraint } from '@skep/model/constraint';
+import { encryptionProblemOf, isEncryptedNetwork } from '@skep/model/network-encryption';
 
 import { blocker, difference, type Finding } from './findings.ts';
 import { hostnameOf, isUsable, type NodePlan } from './nodes.ts';

@@ -1,14 +1,12 @@
 import {
-  constraintSubject,
-  constraintsOf,
   expandTemplate,
-  matchesConstraint,
   volumeStorageOf,
   type Labels,
   type Mount,
   type Node,
   type ServiceSpec,
 } from '@skep/model';
+import { constraintSubject, constraintsOf, matchesConstraint } from '@skep/model/constraint';
 
 import { containerName, usersOf, PROJECT_LABEL, type EngineVolume } from '../docker/objects.ts';
 import { blocker, difference, risk, type Finding, type Risk } from './findings.ts';

@@ -3,15 +3,9 @@ import type { ClusterRow, JoinTokensView, RaftView, RequestOf, ResponseOf } from
 import { syncUnlockKey, type ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
 import { type RandomBytes, isRecord, mergePatch } from '@skep/kernel';
-import {
-  Cluster,
-  ClusterSpec,
-  DEFAULT_ALERT_THRESHOLDS,
-  DEFAULT_LOG_DRIVER,
-  DEFAULT_NETWORK_KEY_INTERVAL_MS,
-  failoverSettingsOf,
-  logSettingsOf,
-} from '@skep/model';
+import { Cluster, ClusterSpec, DEFAULT_LOG_DRIVER, failoverSettingsOf, logSettingsOf } from '@skep/model';
+import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model/defaults';
+import { DEFAULT_NETWORK_KEY_INTERVAL_MS } from '@skep/model/network-encryption';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 import { rotateNetworkKeys, updateCluster } from '@skep/orchestrator/admin/cluster/cluster';
 import { requireCluster } from '@skep/orchestrator/core/commands/resolve';

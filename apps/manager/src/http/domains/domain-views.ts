@@ -2,15 +2,8 @@ import type { DomainView } from '@skep/contract';
 import type { UsageView } from '@skep/controlplane';
 import { domainStates, proxyReasons } from '@skep/health';
 import { defined } from '@skep/kernel';
-import {
-  formatDomain,
-  isWildcardHost,
-  proxySettingsOf,
-  terminatesTls,
-  urlOf,
-  type Certificate,
-  type ServedRoute,
-} from '@skep/model';
+import { proxySettingsOf, terminatesTls, urlOf, type Certificate, type ServedRoute } from '@skep/model';
+import { formatDomain, isWildcardHost } from '@skep/model/domain-name';
 import { certificateStatusOf } from '@skep/orchestrator';
 import { certificateProblem, evidenceOf, type Reason, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';

@@ -1,7 +1,8 @@
 import type { RouteUsage } from '@skep/contract';
 import type { RouteTraffic, UsageView } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
-import { formatDomain, routeIdOf } from '@skep/model';
+import { routeIdOf } from '@skep/model';
+import { formatDomain } from '@skep/model/domain-name';
 import { routeOwnersOf } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import { percentilesOf } from '@skep/wire';

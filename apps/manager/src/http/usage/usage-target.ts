@@ -1,7 +1,8 @@
 import type { RequestOf, UsageHistoryView } from '@skep/contract';
 import { CLUSTER_SERIES_ID } from '@skep/controlplane/usage-history';
 import { SwarmError, defined } from '@skep/kernel';
-import { formatDomain, routeIdOf, type Node, type Task } from '@skep/model';
+import { routeIdOf, type Node, type Task } from '@skep/model';
+import { formatDomain } from '@skep/model/domain-name';
 import { routeOwnersOf } from '@skep/orchestrator';
 import { resolveService, resolveTask } from '@skep/orchestrator/core/commands/resolve';
 import type { ReadTx } from '@skep/store';

@@ -2,7 +2,8 @@ import type { StandbyView, VolumeSetView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { setProblemReason } from '@skep/health';
 import { defined } from '@skep/kernel';
-import { hasAutomaticFailover, type Standby, type VolumeSet } from '@skep/model';
+import type { Standby, VolumeSet } from '@skep/model';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 import {
   copyNodeState,
   reportOf,

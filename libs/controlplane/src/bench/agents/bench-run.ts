@@ -1,7 +1,8 @@
 import { MessageChannel, Worker } from 'node:worker_threads';
 
 import { pollUntil } from '@skep/io/timers';
-import { DEFAULT_CLUSTER_SETTINGS, defaultClusterSpec, type ServiceSpec, type Task } from '@skep/model';
+import { DEFAULT_CLUSTER_SETTINGS, type ServiceSpec, type Task } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
 import { createCluster } from '@skep/orchestrator/admin/cluster/cluster';
 import { createService } from '@skep/orchestrator/features/services/service';
 

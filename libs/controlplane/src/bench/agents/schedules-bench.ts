@@ -1,6 +1,7 @@
 import { sleep } from '@skep/io/timers';
 import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
-import { SCHEDULE_LABELS, type ServiceSpec } from '@skep/model';
+import type { ServiceSpec } from '@skep/model';
+import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { createService, updateService } from '@skep/orchestrator/features/services/service';
 
 import { BenchRun, until } from './bench-run.ts';

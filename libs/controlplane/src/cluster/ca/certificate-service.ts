@@ -1,12 +1,7 @@
 import { SwarmError, defined, hostOf, parseIp, type Clock } from '@skep/kernel';
-import {
-  DEFAULT_NODE_CERT_EXPIRY_NS,
-  SESSION_LEVEL_MIN,
-  isEncryptedNetwork,
-  type Cluster,
-  type Node,
-  type NodeRole,
-} from '@skep/model';
+import { SESSION_LEVEL_MIN, type Cluster, type Node, type NodeRole } from '@skep/model';
+import { DEFAULT_NODE_CERT_EXPIRY_NS } from '@skep/model/defaults';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import { assertOutsideOverlays } from '@skep/orchestrator';
 import { trustedRootsOf } from '@skep/orchestrator/admin/cluster/ca-rotation';
 import { assertCanBecomeManager } from '@skep/orchestrator/admin/upgrades/cluster-version';

@@ -1,3 +1,5 @@
+import { parseHostName } from '@skep/model/domain-name';
+
 import 'reflect-metadata';
 
 import { X509Certificate, createPrivateKey, type KeyObject } from 'node:crypto';
@@ -5,7 +7,7 @@ import { createSecureContext } from 'node:tls';
 
 import { X509Certificate as ParsedCertificate } from '@peculiar/x509';
 import { errorMessage, escapeLine, formatBytes } from '@skep/kernel';
-import { CERTIFICATE_BYTES_MAX, parseHostName, type CertificateBundle } from '@skep/model';
+import { CERTIFICATE_BYTES_MAX, type CertificateBundle } from '@skep/model';
 import { invalidField } from '@skep/orchestrator/core/commands/env';
 
 const RSA_BITS_MIN = 2048;

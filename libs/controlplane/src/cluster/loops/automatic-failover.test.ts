@@ -1,11 +1,11 @@
 import {
-  FAILOVER_LABEL,
   MANAGER_LEVEL,
   SESSION_LEVEL,
   SESSION_LEVEL_LABEL,
   sidecarNetwork,
   type ServiceSpec,
 } from '@skep/model';
+import { FAILOVER_LABEL } from '@skep/model/task-lease';
 import { expireLease } from '@skep/orchestrator';
 import { removeNode } from '@skep/orchestrator/admin/nodes/node';
 import { restartService, updateService } from '@skep/orchestrator/features/services/service';

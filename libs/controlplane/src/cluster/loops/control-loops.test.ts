@@ -1,4 +1,5 @@
-import { crashLoopOf, shownDesiredState, type ServiceSpec, type UpdateConfig } from '@skep/model';
+import { shownDesiredState, type ServiceSpec, type UpdateConfig } from '@skep/model';
+import { crashLoopOf } from '@skep/model/crash-loop';
 import { removeNode } from '@skep/orchestrator/admin/nodes/node';
 import { convergenceProblem } from '@skep/orchestrator/checkers';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/features/networks/network';

@@ -47,6 +47,7 @@ import {
   syncSidecarFields,
   targetTasksOf,
   type ReconcileInput,
+  type TaskPlan,
   type VolumeIndex,
 } from '@skep/orchestrator';
 import { applyRuling } from '@skep/orchestrator/features/rollouts/apply-ruling';
@@ -143,18 +144,28 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const serviceAtMs = earliest(handoverWakeAtMs(service, tx.nowMs), quotaRetryAtMs, schedule.wakeAtMs);
   const historyAtMs = earliest(settleAtMs, reapAtMs);
   if (settled === undefined) {
-    const planAtMs = [...plan.wakes.values()].reduce<number | undefined>((a, b) => earliest(a, b), undefined);
-    wakeTimes.set(serviceId, earliest(serviceAtMs, historyAtMs, planAtMs));
+    wakeTimes.set(
+      serviceId,
+      [...plan.wakes.values()].reduce((a, b) => earliest(a, b), earliest(serviceAtMs, historyAtMs)),
+    );
     return plan.hasMore === true;
   }
-  // Each slot has its own timer. Otherwise each restart delay would end in another full pass.
-  const { wakes } = plan;
+  setSlotTimers(serviceId, plan, { tasks: remaining, historyAtMs }, context);
+  wakeTimes.set(serviceId, earliest(serviceAtMs, plan.wakes.get(SERVICE)));
+  return false;
+}
+
+/** Each slot of a settled service has its own timer. Otherwise each restart delay would end in another full pass. */
+function setSlotTimers(
+  serviceId: string,
+  { wakes }: TaskPlan,
+  { tasks, historyAtMs }: { readonly tasks: readonly Task[]; readonly historyAtMs: number | undefined },
+  { wakeTimes }: ServiceContext,
+): void {
   wakes.forEach((atMs, key) => key !== SERVICE && wakeTimes.set(slotKey(serviceId, key), atMs));
-  for (const key of historyAtMs === undefined ? [] : remaining.filter(isLeaving).map(slotOrNodeOf)) {
+  for (const key of historyAtMs === undefined ? [] : tasks.filter(isLeaving).map(slotOrNodeOf)) {
     wakeTimes.set(slotKey(serviceId, key), earliest(historyAtMs, wakes.get(key)));
   }
-  wakeTimes.set(serviceId, earliest(serviceAtMs, wakes.get(SERVICE)));
-  return false;
 }
 
 /** Whether a task waits for its adoption or its deletion. */

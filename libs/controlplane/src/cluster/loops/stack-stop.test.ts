@@ -1,4 +1,5 @@
-import { SCHEDULE_LABELS, STACK_LABEL, START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
+import { STACK_LABEL, START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
+import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { runNow, suspendSchedule } from '@skep/orchestrator/features/schedules/schedule';
 import { restartService, scaleService, updateService } from '@skep/orchestrator/features/services/service';
 import { startStack, stopStack } from '@skep/orchestrator/features/stacks/stack-stop';

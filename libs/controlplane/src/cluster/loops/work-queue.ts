@@ -31,6 +31,9 @@ function isWaiting(task: Task | undefined): boolean {
   );
 }
 
+const isUnproven = (task: Task | undefined): boolean =>
+  task?.status.state === 'running' && task.proof === undefined;
+
 const isPlacedLater = (task: Task | undefined): boolean =>
   task?.cause === 'move' || task?.targetTaskId !== undefined;
 
@@ -313,7 +316,7 @@ export class WorkQueue {
 
   #onTask(id: string, before: Task | undefined, after: Task | undefined): void {
     const hasFreedResources = this.nodes.syncTask(id, after);
-    if (after?.status.state !== 'running' || after.proof !== undefined) {
+    if (!isUnproven(after)) {
       this.#watchedSinceMs.delete(id);
     }
     if (isWaiting(after)) {

@@ -6,8 +6,15 @@ import { removeStack } from '@skep/orchestrator/features/stacks/stack';
 import { expect, test, vi } from 'vitest';
 
 import { aSpec } from '../../cluster/loops/testing/mini-cluster.ts';
+import { conditionsOf } from '../notifications/testing/conditions-of.ts';
 import { GitAttempt } from './git-attempt.ts';
 import { Fixture, JOB, actor, once, spec } from './testing/fixture.ts';
+
+/** Returns the code and the deployment of each notification about a rollout. */
+const noticesOf = ({ cluster }: Fixture): unknown[] =>
+  conditionsOf(cluster.view, cluster.nowMs)
+    .conditions.filter(({ kind }) => kind === 'rollout')
+    .map(({ reason }) => [reason.code, reason.params['deployment']]);
 
 test('a deployment stays live until the next one is, and scaling is none', async () => {
   const world = new Fixture();
@@ -21,7 +28,7 @@ test('a deployment stays live until the next one is, and scaling is none', async
   await world.pass();
   expect(world.states()).toEqual(['live', 'superseded', 'superseded']);
   expect(world.all().map(({ phases }) => phases[0]?.state)).toEqual(['complete', 'cancelled', 'complete']);
-  expect(world.notices()).toEqual([['service.updated', world.all()[0]?.id]]);
+  expect(noticesOf(world)).toEqual([['service.updated', world.all()[0]?.id]]);
 });
 
 const nowhere = { container: { image: 'v2' }, placement: { constraints: ['node.id==none'] } };
@@ -40,7 +47,7 @@ test.each(BAD)('a first deploy that %s has failed, and then writes nothing', asy
   await world.release(bad, 150);
   const [failed] = world.all();
   expect(failed).toMatchObject({ state: 'failed', failure: { service: 'web', phase: 'rollout' } });
-  expect(world.notices()).toEqual([['deployment.failure', failed?.id]]);
+  expect(noticesOf(world)).toEqual([['deployment.failure', failed?.id]]);
   await world.pass();
   expect(world.all()).toEqual([failed]);
 });
@@ -50,7 +57,7 @@ test.each(BAD)('an update that %s has failed, with one notification', async (_ti
   await world.release(spec(bad.mode === JOB ? 'migrate' : 'v1', { mode: bad.mode }), 30);
   await world.release(bad);
   expect(world.states()).toEqual(['failed', 'live']);
-  expect(world.notices()).toEqual([[expect.not.stringContaining('updated'), world.all()[0]?.id]]);
+  expect(noticesOf(world)).toEqual([[expect.not.stringContaining('updated'), world.all()[0]?.id]]);
 });
 
 test.each([
@@ -192,7 +199,7 @@ test('a build fails when the leader changes, and its record expires without a st
   world.loop.stop();
   world.loop.start();
   await world.pass(1);
-  expect(world.notices()).toEqual([['deployment.failure', attempt.id]]);
+  expect(noticesOf(world)).toEqual([['deployment.failure', attempt.id]]);
   world.cluster.nowMs += 25 * 3_600_000;
   await world.pass(1);
   expect(world.all('shop')).toEqual([]);

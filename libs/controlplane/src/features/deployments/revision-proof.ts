@@ -1,5 +1,6 @@
 // Deployments read the state of a service's revisions only through this file.
-import { effectiveUpdateConfig, revisionOf, type Service } from '@skep/model';
+import { revisionOf, type Service } from '@skep/model';
+import { effectiveUpdateConfig } from '@skep/model/defaults';
 import { failedSlots, type ServiceSummary } from '@skep/reasons';
 
 /** Whether an earlier revision still stands in for the current one. */

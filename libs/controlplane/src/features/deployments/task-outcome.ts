@@ -1,5 +1,6 @@
 // The outcome of a service that no rolling update decides: a new one, a job, or a change in place.
-import { CRASH_LOOP_COUNT_FAILED, hasExited, isTerminalState, type Service } from '@skep/model';
+import { hasExited, isTerminalState, type Service } from '@skep/model';
+import { CRASH_LOOP_COUNT_FAILED } from '@skep/model/crash-loop';
 import { taskRoleOf } from '@skep/model/staged-update';
 import { DEFAULT_DEADLINE_MS, defaultDeadlineMs } from '@skep/orchestrator';
 import {

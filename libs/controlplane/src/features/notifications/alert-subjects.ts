@@ -1,12 +1,7 @@
 import { parseKey, serviceSubject, type UsageMetric } from '@skep/health';
-import {
-  DEFAULT_ALERT_THRESHOLDS,
-  domainClaimsOf,
-  formatDomain,
-  type NotificationKind,
-  type Service,
-  type SubjectKind,
-} from '@skep/model';
+import { domainClaimsOf, type NotificationKind, type Service, type SubjectKind } from '@skep/model';
+import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model/defaults';
+import { formatDomain } from '@skep/model/domain-name';
 import { VolumeIndex, routeOwnersOf } from '@skep/orchestrator';
 import { activeDockerListener } from '@skep/orchestrator/admin/access/docker-listener';
 import { nodeName } from '@skep/reasons';

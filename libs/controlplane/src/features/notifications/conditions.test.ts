@@ -1,11 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import { rootCertificates } from 'node:tls';
 
-import { expect, test } from 'vitest';
-
 import { CLUSTER } from '@skep/health';
-import { CERTIFICATE_CONFIG_ID, DEFAULT_ALERT_THRESHOLDS, type Node, type Service } from '@skep/model';
+import { CERTIFICATE_CONFIG_ID, type Node, type Service } from '@skep/model';
+import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model/defaults';
 import { certificateIdOf } from '@skep/orchestrator';
+import { expect, test } from 'vitest';
 
 import { evaluateConditions } from './conditions.ts';
 import { EVENT_MAX_AGE_MS } from './one-time-events.ts';

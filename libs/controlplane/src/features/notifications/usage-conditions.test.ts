@@ -1,4 +1,5 @@
-import { DEFAULT_ALERT_THRESHOLDS, type AlertThresholds, type Cluster } from '@skep/model';
+import type { AlertThresholds, Cluster } from '@skep/model';
+import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model/defaults';
 import { setNotified } from '@skep/orchestrator/admin/cluster/notification';
 import { requireCluster } from '@skep/orchestrator/core/commands/resolve';
 import { expect, test } from 'vitest';

@@ -2,13 +2,13 @@ import type { BuiltImages } from '@skep/compose';
 import { SwarmError, assert, defined, isSwarmError } from '@skep/kernel';
 import {
   proxySettingsOf,
-  routesOf,
   terminatesTls,
   type Preview,
   type PreviewSettings,
   type ServiceSpec,
   type StackGit,
 } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import { previewLabelOf } from '@skep/orchestrator/features/previews/preview-state';
 import type { PatchFields, ReadTx } from '@skep/store';
 

@@ -1,9 +1,10 @@
 import { MASKED_VALUE, type PlanAction } from '@skep/contract';
 import { isDeepEqual } from '@skep/kernel';
-import { routesOf, type Route, type Service, type ServiceSpec } from '@skep/model';
+import type { Route, Service, ServiceSpec } from '@skep/model';
 import { parseAutoscale } from '@skep/model/autoscale-labels';
 import { declaredPortOf } from '@skep/model/port-readiness';
 import { removedRestrictions } from '@skep/model/restrictions';
+import { routesOf } from '@skep/model/route-labels';
 import { MANUAL_SCHEDULE, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { findSetting, settingGroupOf, settingNameOf, targetsOf } from '@skep/model/settings';
 import { activeStageOf } from '@skep/model/staged-update';

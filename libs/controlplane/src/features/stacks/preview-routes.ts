@@ -1,15 +1,7 @@
 // Moves the domains of a stack below the host name of its preview.
-import {
-  formatDomain,
-  isWildcardHost,
-  routeLabelOf,
-  routesOf,
-  specificAddress,
-  type Labels,
-  type Route,
-  type ServiceSpec,
-} from '@skep/model';
-import { hasImplicitPort, isRouteLabel } from '@skep/model/route-labels';
+import { specificAddress, type Labels, type Route, type ServiceSpec } from '@skep/model';
+import { formatDomain, isWildcardHost } from '@skep/model/domain-name';
+import { hasImplicitPort, isRouteLabel, routeLabelOf, routesOf } from '@skep/model/route-labels';
 
 const LABEL_LENGTH_MAX = 63;
 

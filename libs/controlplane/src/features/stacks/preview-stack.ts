@@ -7,7 +7,6 @@ import {
   dataDirectoryOf,
   dataSourcesOf,
   hostRequirementsOf,
-  isEncryptedNetwork,
   mapImages,
   qualifiedName,
   sidecarTargetOf,
@@ -18,6 +17,7 @@ import {
   type PreviewSettings,
   type ServiceSpec,
 } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import { MANUAL_SCHEDULE, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { settingValue } from '@skep/model/settings';
 import { SLEEP_LABEL } from '@skep/model/sleep';

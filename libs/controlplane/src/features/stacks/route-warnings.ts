@@ -1,13 +1,8 @@
 import { listNames } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
-import {
-  formatDomain,
-  hasImplicitPort,
-  nonHttpProtocolOf,
-  routeLabelOf,
-  routesOf,
-  type ServiceSpec,
-} from '@skep/model';
+import { nonHttpProtocolOf, type ServiceSpec } from '@skep/model';
+import { formatDomain } from '@skep/model/domain-name';
+import { hasImplicitPort, routeLabelOf, routesOf } from '@skep/model/route-labels';
 import type { ReadTx } from '@skep/store';
 
 /** Warns about routes to unlikely ports. */

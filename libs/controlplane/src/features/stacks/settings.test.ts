@@ -1,9 +1,9 @@
-import { expect, test } from 'vitest';
-
 import { mask } from '@skep/contract';
-import { hostRequirementsOf, routesOf, type Labels, type ServiceSpec } from '@skep/model';
+import { hostRequirementsOf, type Labels, type ServiceSpec } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import { settingsOn } from '@skep/model/settings';
 import { specChange } from '@skep/orchestrator';
+import { expect, test } from 'vitest';
 
 import { StackCluster } from './testing/stack-cluster.ts';
 

@@ -1,15 +1,14 @@
 import { randomBytes } from 'node:crypto';
 
 import { SwarmError, defined, hostOf, present, type Clock } from '@skep/kernel';
+import { DEFAULT_CLUSTER_SETTINGS, type BackupDestinationSpec } from '@skep/model';
+import { defaultAddressPools } from '@skep/model/address-pools';
 import {
-  DEFAULT_CLUSTER_SETTINGS,
   DEFAULT_DATA_PATH_PORT,
   DEFAULT_NODE_CERT_EXPIRY_NS,
   DEFAULT_SUBNET_PREFIX_LENGTH,
   defaultClusterSpec,
-  type BackupDestinationSpec,
-} from '@skep/model';
-import { defaultAddressPools } from '@skep/model/address-pools';
+} from '@skep/model/defaults';
 import { repeatCaRotationPhase } from '@skep/orchestrator/admin/cluster/ca-rotation';
 import { createCluster } from '@skep/orchestrator/admin/cluster/cluster';
 import { adoptRestoreSource } from '@skep/orchestrator/features/backups/restore-source';

@@ -1,7 +1,7 @@
 import { parseDurationMs } from '@skep/kernel';
+import type { ScheduleSettings } from '@skep/model';
+import { MANUAL_SCHEDULE } from '@skep/model/schedule-labels';
 import { Cron } from 'croner';
-
-import { MANUAL_SCHEDULE, type ScheduleSettings } from '@skep/model';
 
 export type Timing = Pick<ScheduleSettings, 'cron' | 'timeZone'>;
 

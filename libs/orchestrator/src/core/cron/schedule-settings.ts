@@ -1,11 +1,6 @@
 import { defined, errorMessage } from '@skep/kernel';
-import {
-  MANUAL_SCHEDULE,
-  SCHEDULE_LABELS,
-  splitCronZone,
-  type ScheduleSettings,
-  type ServiceSpec,
-} from '@skep/model';
+import { splitCronZone, type ScheduleSettings, type ServiceSpec } from '@skep/model';
+import { MANUAL_SCHEDULE, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { SETTINGS, labelProblems, settingGroupOf, settingText, settingValue } from '@skep/model/settings';
 
 import { intervalMsOf, nextTick } from './cron.ts';

@@ -1,5 +1,6 @@
 // The leader's rules for the leases of tasks. See docs/internals/adr/0029-leases-fence-tasks.md.
-import { LEASE_EXPIRED_ERROR, LEASE_MS, compareTaskStates, type Node, type Task } from '@skep/model';
+import { compareTaskStates, type Node, type Task } from '@skep/model';
+import { LEASE_EXPIRED_ERROR, LEASE_MS } from '@skep/model/task-lease';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { leaseExpiredEvent } from '../slots/task-events.ts';

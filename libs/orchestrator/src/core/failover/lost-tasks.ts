@@ -1,5 +1,4 @@
 import {
-  constraintsOf,
   failoverSettingsOf,
   hasReleaseFailed,
   isLostTask,
@@ -8,12 +7,13 @@ import {
   isServingTask,
   isStatusStale,
   isSuspended,
-  runsInProgress,
   slotOrNodeOf,
   type Node,
   type Service,
   type Task,
 } from '@skep/model';
+import { constraintsOf } from '@skep/model/constraint';
+import { runsInProgress } from '@skep/model/schedule-labels';
 import type { ReadTx } from '@skep/store';
 
 import { fallbackOf, isLastGoodTask } from '../revisions/revisions.ts';
@@ -149,15 +149,7 @@ function verdictAfterReturn(
   const displaces = !isStatusStale(task.status) && isRunning(task) && canStay(contest, service);
   const serving = rivals.filter(isServingTask);
   if (serving.length === 0) {
-    // A task that has yet to start would overlap with one that is stopping.
-    const isInTheWay = (other: Task): boolean =>
-      isActive(other)
-        ? isStarting(other)
-        : !isRunning(task) &&
-          isAlive(other) &&
-          !isLostTask(other) &&
-          isNodeReachable(tx.get('node', other.nodeId ?? ''));
-    return displaces || !rivals.some(isInTheWay) ? 'adopt' : 'wait';
+    return displaces || !rivals.some((other) => isInTheWay(tx, other, task)) ? 'adopt' : 'wait';
   }
   if (
     displaces &&
@@ -167,13 +159,24 @@ function verdictAfterReturn(
   ) {
     return isBackFor(STABLE_MS) ? 'adopt' : sinceMs + STABLE_MS;
   }
-  // As in any handover, a task of the last good revision yields to a candidate only when that has proved itself.
-  const isUnproven = (other: Task): boolean =>
-    other.specVersion === service.specVersion && !isProven(service, other);
-  const isNeeded =
-    isAvailable(task) && isLastGoodTask(service, task) && rolloutPolicy(service).order === 'start-first';
-  return isNeeded && serving.every(isUnproven) ? 'wait' : 'stop';
+  return awaitsProof(task, serving, service) ? 'wait' : 'stop';
 }
+
+/** Whether a rival is starting, or is stopping while the lost task has yet to start. */
+const isInTheWay = (tx: ReadTx, rival: Task, task: Task): boolean =>
+  isActive(rival)
+    ? isStarting(rival)
+    : !isRunning(task) &&
+      isAlive(rival) &&
+      !isLostTask(rival) &&
+      isNodeReachable(tx.get('node', rival.nodeId ?? ''));
+
+/** As in any start-first handover, a task of the last good revision yields to a candidate only when that is proven. */
+const awaitsProof = (task: Task, serving: readonly Task[], service: Service): boolean =>
+  isAvailable(task) &&
+  isLastGoodTask(service, task) &&
+  rolloutPolicy(service).order === 'start-first' &&
+  serving.every((other) => other.specVersion === service.specVersion && !isProven(service, other));
 
 /** Whether an adoption would last. An update, a drain or a constraint would replace the task again at once. */
 function canStay({ task, node, rivals }: Contest, service: Service): boolean {

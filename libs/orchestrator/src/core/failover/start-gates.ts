@@ -1,11 +1,5 @@
-import {
-  failoverSettingsOf,
-  hasAutomaticFailover,
-  runsOncePerSlot,
-  type Service,
-  type Task,
-  type TaskReason,
-} from '@skep/model';
+import { failoverSettingsOf, runsOncePerSlot, type Service, type Task, type TaskReason } from '@skep/model';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 import type { ReadTx } from '@skep/store';
 
 import { scheduleSettingsOf } from '../cron/schedule-settings.ts';

@@ -1,5 +1,6 @@
 import { defined } from '@skep/kernel';
-import { runsInProgress, type Service, type Task } from '@skep/model';
+import type { Service, Task } from '@skep/model';
+import { runsInProgress } from '@skep/model/schedule-labels';
 import type { WriteTx } from '@skep/store';
 
 import { runsAtMostOnce } from '../failover/start-gates.ts';

@@ -3,7 +3,6 @@ import { defined, isDeepEqual, memoizeByObject } from '@skep/kernel';
 import {
   DATA_SOURCES_LABEL,
   FILE_DIGEST_LABEL,
-  effectiveRestartPolicy,
   hasReleaseFailed,
   isEstablished,
   isLostTask,
@@ -18,6 +17,7 @@ import {
   type ServiceSpec,
   type Task,
 } from '@skep/model';
+import { effectiveRestartPolicy } from '@skep/model/defaults';
 import { activeStageOf } from '@skep/model/staged-update';
 import type { ReadTx } from '@skep/store';
 

@@ -10,18 +10,18 @@ import {
 
 import { isSameRelease } from '../revisions/revisions.ts';
 import { fillSlot, planSlot } from '../slots/plan-slot.ts';
-import type { RolloutProgress } from '../slots/rollout-progress.ts';
 import { allows, isOccupied } from '../slots/seats.ts';
-import { progressOf } from '../slots/slot-progress.ts';
 import { isExcluded } from '../slots/task-fitness.ts';
 import { emptyPlan, type IncrementalInput, type PendingScaleUp, type TaskPlan } from '../slots/task-plan.ts';
 import { isGone, slotsByNode, slotsByNumber, type Slot } from '../tasks/slot.ts';
 import { judgeRevision } from './judge-revision.ts';
 import { emptySlot } from './reconcile-replicated.ts';
+import type { RolloutPlan, RolloutProgress } from './rollout-progress.ts';
 import { needsAllSlots, nextSlots, ruleAtRest, ruleOnRollout, turnsOf, watchedOf } from './rollout.ts';
+import { progressOf } from './slot-progress.ts';
 
 /** What the passes over single slots need to know about the other slots of a service. */
-export interface SettledService extends Pick<TaskPlan, 'progress' | 'filledUpToSlot'> {
+export interface SettledService extends Pick<RolloutPlan, 'progress' | 'filledUpToSlot'> {
   /** The service does not wait for its dependencies because this task has started. A change of it needs a full pass. */
   readonly startedTaskId: string | undefined;
 }
@@ -33,7 +33,7 @@ export interface SettledService extends Pick<TaskPlan, 'progress' | 'filledUpToS
  */
 export function settledStateOf(
   service: Service,
-  plan: TaskPlan,
+  plan: RolloutPlan,
   startedTask: () => Task | undefined,
 ): SettledService | undefined {
   const { progress, filledUpToSlot } = plan;

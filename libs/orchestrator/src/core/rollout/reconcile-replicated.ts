@@ -7,6 +7,7 @@ import { serviceClaims } from '../tasks/claims.ts';
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
 import { replicasIn } from '../tasks/replicas.ts';
 import { isActive, isRunning, slotsByNumber, type Slot } from '../tasks/slot.ts';
+import type { RolloutPlan } from './rollout-progress.ts';
 import { planSlots } from './rollout.ts';
 
 /** The slots of a replicated service, by what a pass does with them. */
@@ -20,7 +21,7 @@ export interface Replicas {
 }
 
 /** Reconciles a replicated service: one slot per replica, each with one task of the current spec. */
-export function reconcileReplicated(base: ReconcileInput): TaskPlan {
+export function reconcileReplicated(base: ReconcileInput): RolloutPlan {
   const plan = emptyPlan();
   const replicas = replicasOf(base);
   if (planSlots(replicas.staying, { ...replicas.input, hasVacancies: replicas.missing > 0 }, plan)) {

@@ -3,8 +3,6 @@ import { compareTaskStates, isUpdating, type Task } from '@skep/model';
 import { activeStageOf } from '@skep/model/staged-update';
 
 import { afterVerdict } from '../revisions/revisions.ts';
-import type { WatchedSlots } from '../slots/rollout-progress.ts';
-import type { SlotProgress } from '../slots/slot-progress.ts';
 import {
   ROLLOUT,
   wakeAt,
@@ -22,7 +20,9 @@ import {
   ownDeadlineMs,
   startTimeoutMs,
 } from '../tasks/update-deadline.ts';
+import type { WatchedSlots } from './rollout-progress.ts';
 import { failRollout, operationOf, type Tally } from './rollout-status.ts';
+import type { SlotProgress } from './slot-progress.ts';
 
 const tallyOf = ({ watched, total }: WatchedSlots): Tally => ({
   failed: watched.filter(({ failedTask }) => failedTask !== undefined).length,

@@ -11,8 +11,6 @@ import {
 import { afterVerdict, type Verdict } from '../revisions/revisions.ts';
 import { isOutOfService } from '../slots/handover.ts';
 import { planSlot } from '../slots/plan-slot.ts';
-import { RolloutProgress, watchAll, type WatchedSlots } from '../slots/rollout-progress.ts';
-import { progressOf, type SlotProgress } from '../slots/slot-progress.ts';
 import {
   ROLLOUT,
   wakeAt,
@@ -27,7 +25,9 @@ import { isAvailable, isRunning, type Slot } from '../tasks/slot.ts';
 import { DEFAULT_DEADLINE_MS } from '../tasks/update-deadline.ts';
 import { isRun, judgeRevision } from './judge-revision.ts';
 import { ruleOnDeadline, ruleOnFailures, ruleOnHold, ruleOnRetries } from './rollout-failure.ts';
+import { RolloutProgress, watchAll, type RolloutPlan, type WatchedSlots } from './rollout-progress.ts';
 import { completeRollout, operationOf } from './rollout-status.ts';
+import { progressOf, type SlotProgress } from './slot-progress.ts';
 import { ruleOnSpareCapacity } from './spare-capacity.ts';
 
 export interface RolloutInput extends SlotInput {
@@ -41,7 +41,7 @@ export interface RolloutInput extends SlotInput {
 export function planSlots(
   slots: readonly Slot[],
   input: ReconcileInput & RolloutInput,
-  plan: TaskPlan,
+  plan: RolloutPlan,
 ): boolean {
   const observed = slots.map((slot) => progressOf(slot, input));
   const progress = isUpdating(input.service) ? new RolloutProgress(observed) : undefined;

@@ -1,8 +1,8 @@
 import type { Task } from '@skep/model';
 
-import type { RolloutProgress, WatchedSlots } from '../slots/rollout-progress.ts';
 import { ROLLOUT, wakeAt, type Ruling, type SlotInput, type TaskPlan } from '../slots/task-plan.ts';
 import { isRollback, rolloutPolicy } from '../tasks/rollout-policy.ts';
+import type { RolloutProgress, WatchedSlots } from './rollout-progress.ts';
 
 /** Other services of the same deploy may use the spare capacity for a while. */
 const WAIT_MS = 30_000;

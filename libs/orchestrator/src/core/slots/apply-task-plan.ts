@@ -1,7 +1,6 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
   compareTaskStates,
-  hasAutomaticFailover,
   isStatusStale,
   slotOrNodeOf,
   type PortConfig,
@@ -9,6 +8,7 @@ import {
   type ServiceSpec,
   type Task,
 } from '@skep/model';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 import type { NewObject, PatchFields, WriteTx } from '@skep/store';
 
 import { fallbackOf } from '../revisions/revisions.ts';
@@ -94,12 +94,14 @@ function stopTask(tx: WriteTx, { taskId, desiredState, reason, isInterrupted }: 
   if (task === undefined || compareTaskStates(desiredState, task.desiredState) <= 0) {
     return;
   }
+  // The reason for a stop no longer holds if the task has meanwhile taken over, been lost or begun to serve.
+  const { isChallenger = null, lostAtMs = null, startedAtMs = null } = task;
+  const when = { isChallenger, lostAtMs, ...(desiredState === 'shutdown' && { startedAtMs }) };
   tx.patch(
     'task',
     taskId,
     { desiredState, lostAtMs: undefined, ...(isInterrupted === true && { isInterrupted }) },
-    // A rebalance must not withdraw a challenger that has just taken over.
-    task.isChallenger === true ? { when: { isChallenger: true } } : {},
+    { when },
   );
   if (!isAssigned(task)) {
     // No agent will report the shutdown.

@@ -1,6 +1,7 @@
 // One handover for every cause: a challenger is created next to the incumbent, and then wins, waits or loses.
 import { isDeepEqual } from '@skep/kernel';
-import { CRASH_LOOP_COUNT_MIN, hasExited, isServingTask, type Service, type Task } from '@skep/model';
+import { hasExited, isServingTask, type Service, type Task } from '@skep/model';
+import { CRASH_LOOP_COUNT_MIN } from '@skep/model/crash-loop';
 
 import { isAbandoned } from '../revisions/revisions.ts';
 import { isProven } from '../tasks/proof.ts';
@@ -94,12 +95,7 @@ export function challengeOf(contest: Contest, input: SlotInput): Service | undef
         ? undefined
         : revisionAfter(incumbent ?? challenger, slot, input);
     case 'move':
-      // It is tied to its node, so it must not become the only task of its slot before that node has it.
-      return isOld ||
-        (vacancy !== undefined && !isAssigned(challenger)) ||
-        !isMoveWorthwhile(challenger, input)
-        ? undefined
-        : service;
+      return !isOld && canMove(contest, input) ? service : undefined;
     default:
       return isOld && !isAbandoned(service) && (pressure !== 'drain' || isAvailable(challenger))
         ? service
@@ -107,20 +103,21 @@ export function challengeOf(contest: Contest, input: SlotInput): Service | undef
   }
 }
 
-const isMoveWorthwhile = (task: Task, input: SlotInput): boolean =>
-  evictionCauseOf(task, input) === undefined &&
-  (task.status.state !== 'ready' || input.canMove?.() !== false);
+/** The task of a move is tied to its node, so it must not become the only one of its slot before that node has it. */
+const canMove = ({ challenger, vacancy }: Contest, input: SlotInput): boolean =>
+  (vacancy === undefined || isAssigned(challenger)) &&
+  evictionCauseOf(challenger, input) === undefined &&
+  (challenger.status.state !== 'ready' || input.canMove?.() !== false);
+
+const isOfRevision = (task: Task, revision: Service, input: SlotInput): boolean =>
+  revision === input.service ? isUpToDate(task, input) : isTaskCurrent(revision, task);
 
 /** Decides about a challenger that has neither failed nor lost its node. */
 export function outcomeOf(contest: Contest, input: SlotInput): 'wins' | 'waits' | 'loses' {
   const { challenger, incumbent, vacancy } = contest;
   const revision = challengeOf(contest, input);
   const isHeld = incumbent !== undefined && vacancy === undefined && isRunning(incumbent);
-  const isWanted =
-    revision === input.service
-      ? isUpToDate(challenger, input)
-      : revision && isTaskCurrent(revision, challenger);
-  if (revision === undefined || isWanted !== true) {
+  if (revision === undefined || !isOfRevision(challenger, revision, input)) {
     return isHeld ? 'loses' : outcomeOfRace(contest);
   }
   const isCandidate = vacancy === 'lastGood' && challenger.cause === 'update';
@@ -130,11 +127,11 @@ export function outcomeOf(contest: Contest, input: SlotInput): 'wins' | 'waits' 
   if (mayOverlap(revision)) {
     return hasProvedItself(challenger, input) ? 'wins' : 'waits';
   }
-  // The order has become stop-first after the challenger was allowed to start.
-  if (challenger.desiredState === 'running') {
-    return isAvailable(challenger) || (!isHeld && mayBeRunning(challenger)) ? 'wins' : 'loses';
+  if (challenger.desiredState === 'ready') {
+    return isPreparedToTakeOver(contest, input) ? 'wins' : 'waits';
   }
-  return isPreparedToTakeOver(contest, input) ? 'wins' : 'waits';
+  // The order has become stop-first after the challenger was allowed to start.
+  return (isHeld ? isAvailable : mayBeRunning)(challenger) ? 'wins' : 'loses';
 }
 
 /** A challenger that is no longer needed may be all that runs in its slot, so the first of the two that serves stays. */

@@ -114,12 +114,18 @@ function planContest(step: SlotStep, contest: Standing & Contest): boolean {
     keepWaiting(step, contest);
     return true;
   }
+  return replaceChallenger(step, contest, exit);
+}
+
+/** Retires a challenger that has lost, and creates the next one. `exit` is absent if it was only withdrawn. */
+function replaceChallenger(step: SlotStep, contest: Standing & Contest, exit: Exit | undefined): boolean {
+  const { challenger, incumbent } = contest;
   // Nothing is gained by adopting a challenger that cannot have started, or whose incumbent serves.
   const isWorthKeeping =
     mayBeRunning(challenger) && !(contest.vacancy === undefined && incumbent && isAvailable(incumbent));
   step.retire(challenger, { ...exit, isLost: exit?.isLost === true && isWorthKeeping });
   const hasIncumbent = planIncumbent(step, contest);
-  const revision = challengeOf(contest, input);
+  const revision = challengeOf(contest, step.input);
   const isRepeated =
     revision !== undefined && isTaskCurrent(revision, challenger) && challenger.cause !== 'move';
   const retry = isRepeated && exit !== undefined ? { cause: challenger.cause, next: exit.next } : undefined;

@@ -1,6 +1,5 @@
 // Who holds a slot, and which revision its next task gets.
 import {
-  hasLeaseExpired,
   hasReleaseFailed,
   isUpdatePaused,
   revisionOf,
@@ -8,6 +7,7 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
+import { hasLeaseExpired } from '@skep/model/task-lease';
 
 import { fallbackOf, isAbandoned, isLastGoodTask } from '../revisions/revisions.ts';
 import { matchesPlacement } from '../tasks/node-fitness.ts';
@@ -106,7 +106,8 @@ export function revisionForVacancy(slot: Slot, input: SlotInput): Service | unde
     hold === undefined &&
     service.lastAutoscale === undefined &&
     slot.targetTaskId === undefined &&
-    slot.slot > replicasIn((service.lastGood ?? service).spec);
+    slot.tasks.every(({ desiredState }) => desiredState === 'remove') &&
+    replicasIn(service.spec) > replicasIn((service.lastGood ?? service).spec);
   const isCandidates =
     state === 'candidate' && !isUpdatePaused(service) && (hasServed ?? isColdStart ?? isAdded);
   return pick(slot, !isCandidates, input);

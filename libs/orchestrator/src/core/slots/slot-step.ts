@@ -1,6 +1,7 @@
 // The actions on the tasks of one slot, and the rule for when a task may start.
 import { defined } from '@skep/kernel';
-import { effectiveStopGraceNs, type Service, type Task } from '@skep/model';
+import type { Service, Task } from '@skep/model';
+import { effectiveStopGraceNs } from '@skep/model/defaults';
 
 import { isLastGoodTask } from '../revisions/revisions.ts';
 import { isActive, isAlive, isNodeReachable, stoppingTasks, type Slot } from '../tasks/slot.ts';

@@ -1,15 +1,14 @@
 // When a task leaves its slot by itself, and whether another one follows it.
 import {
-  CRASH_LOOP_COUNT_MIN,
-  hasLeaseExpired,
   isEstablished,
   isUpdating,
-  recordExit,
   serviceOfTask,
   type Service,
   type Task,
   type TaskReason,
 } from '@skep/model';
+import { CRASH_LOOP_COUNT_MIN, recordExit } from '@skep/model/crash-loop';
+import { hasLeaseExpired } from '@skep/model/task-lease';
 
 import { isAbandoned, isLastGoodTask } from '../revisions/revisions.ts';
 import { unfitReason } from '../tasks/node-fitness.ts';

@@ -1,11 +1,5 @@
-import {
-  constraintsOf,
-  isUpdateUnfinished,
-  serviceOfTask,
-  type Service,
-  type Task,
-  type TaskReason,
-} from '@skep/model';
+import { isUpdateUnfinished, serviceOfTask, type Service, type Task, type TaskReason } from '@skep/model';
+import { constraintsOf } from '@skep/model/constraint';
 
 import { hasSamePlacement } from '../revisions/revisions.ts';
 import { matchesPlacement, unfitCauseOf, type UnfitCause } from '../tasks/node-fitness.ts';

@@ -9,7 +9,6 @@ import {
 
 import type { RevisionFields } from '../revisions/revisions.ts';
 import type { UnfitCause } from '../tasks/node-fitness.ts';
-import type { RolloutProgress } from './rollout-progress.ts';
 
 /** What a task inherits from the one that it follows. */
 export interface Inheritance extends Pick<Task, 'restarts' | 'loop' | 'startAfterMs'> {
@@ -83,8 +82,6 @@ export interface TaskPlan {
   readonly explain: TaskNote[];
   /** When the next pass is due, even if nothing changes: by slot key, and for {@link ROLLOUT} and {@link SERVICE}. */
   readonly wakes: Map<string, number>;
-  /** The progress of each slot, while a rollout is in progress. */
-  progress?: RolloutProgress;
   /** A batch limit was reached, so another pass must follow immediately. */
   hasMore?: boolean;
   /** Set if the only remaining work is to add slots. */
@@ -99,7 +96,7 @@ export interface TaskPlan {
 /** Maximum number of tasks stopped in one pass, so that removing a huge service does not starve others. */
 export const STOP_MAX = 1_000;
 
-/** The key of the rollout's next step, which needs only {@link TaskPlan.progress}. */
+/** The key of the rollout's next step, which needs only its progress. */
 export const ROLLOUT = '(rollout)';
 /** The key of a full pass. */
 export const SERVICE = '(service)';

@@ -1,7 +1,6 @@
+import { matchesConstraint } from '@skep/model/constraint';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-
-import { matchesConstraint } from '@skep/model';
 
 import { compileConstraint } from './node-fitness.ts';
 

@@ -1,14 +1,11 @@
+import type { Node, Service, TaskReason, TaskSpec } from '@skep/model';
 import {
   constraintSubject,
   constraintsOf,
   matchesConstraint,
   type Constraint,
   type ConstraintSubject,
-  type Node,
-  type Service,
-  type TaskReason,
-  type TaskSpec,
-} from '@skep/model';
+} from '@skep/model/constraint';
 
 /** Compiles a constraint for use on many nodes. Equivalent to `matchesConstraint`, with a fast path for labels. */
 export function compileConstraint(constraint: Constraint): (subject: ConstraintSubject) => boolean {

@@ -1,14 +1,7 @@
 import { formatDurationMs } from '@skep/kernel';
-import {
-  recordExit,
-  crashLoopOf,
-  effectiveRestartPolicy,
-  isJobMode,
-  type CrashLoop,
-  type Service,
-  type Task,
-  type TaskReason,
-} from '@skep/model';
+import { isJobMode, type CrashLoop, type Service, type Task, type TaskReason } from '@skep/model';
+import { crashLoopOf, recordExit } from '@skep/model/crash-loop';
+import { effectiveRestartPolicy } from '@skep/model/defaults';
 
 type Policy = ReturnType<typeof effectiveRestartPolicy>;
 

@@ -1,5 +1,6 @@
 import { memoizeByObject } from '@skep/kernel';
-import { effectiveUpdateConfig, type Service } from '@skep/model';
+import type { Service } from '@skep/model';
+import { effectiveUpdateConfig } from '@skep/model/defaults';
 import { updateOrderOf } from '@skep/model/update-order';
 
 export type RolloutPolicy = ReturnType<typeof effectiveUpdateConfig>;

@@ -1,9 +1,7 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
   canonicalTaskSpec,
-  hasAutomaticFailover,
   isSameSpec,
-  routesOf,
   withStopSettings,
   type PortConfig,
   type Service,
@@ -12,6 +10,8 @@ import {
   type TaskSpec,
 } from '@skep/model';
 import { haveSameReadinessCheck } from '@skep/model/readiness-check';
+import { routesOf } from '@skep/model/route-labels';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 
 import { hostModePorts, needsIngress } from './task-ports.ts';
 

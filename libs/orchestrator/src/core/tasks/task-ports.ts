@@ -1,4 +1,5 @@
-import { routesOf, type PortConfig, type Service } from '@skep/model';
+import type { PortConfig, Service } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 
 export function hasMeshPorts(spec: Service['spec']): boolean {
   return (spec.endpoint?.ports ?? []).some((port) => port.publishMode === 'ingress');

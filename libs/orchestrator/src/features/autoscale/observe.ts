@@ -4,13 +4,13 @@ import {
   isServingTask,
   proxySettingsOf,
   routeIdOf,
-  routesOf,
   type Node,
   type Service,
   type Task,
 } from '@skep/model';
 import type { AutoscaleTarget } from '@skep/model/autoscale-labels';
 import { isFailingReadiness } from '@skep/model/readiness-check';
+import { routesOf } from '@skep/model/route-labels';
 import { liveTasksOf } from '@skep/model/staged-update';
 import type { ReadTx } from '@skep/store';
 

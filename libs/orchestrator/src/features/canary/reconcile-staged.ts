@@ -1,4 +1,5 @@
-import { CRASH_LOOP_COUNT_MIN, hasExited, isLostTask, isUpdateUnfinished, type Task } from '@skep/model';
+import { hasExited, isLostTask, isUpdateUnfinished, type Task } from '@skep/model';
+import { CRASH_LOOP_COUNT_MIN } from '@skep/model/crash-loop';
 
 import { judgeRevision } from '../../core/rollout/judge-revision.ts';
 import {
@@ -8,10 +9,10 @@ import {
   type Replicas,
 } from '../../core/rollout/reconcile-replicated.ts';
 import { ruleOnFailures, ruleOnHold } from '../../core/rollout/rollout-failure.ts';
+import { watchAll } from '../../core/rollout/rollout-progress.ts';
 import { keepSlots } from '../../core/rollout/rollout.ts';
-import { watchAll } from '../../core/slots/rollout-progress.ts';
+import { progressOf, type SlotProgress } from '../../core/rollout/slot-progress.ts';
 import { finalTaskOf } from '../../core/slots/seats.ts';
-import { progressOf, type SlotProgress } from '../../core/slots/slot-progress.ts';
 import { evictionCauseOf } from '../../core/slots/task-fitness.ts';
 import {
   SERVICE,

@@ -2,11 +2,11 @@ import { SwarmError } from '@skep/kernel';
 import {
   CONCURRENT_WRITES_LABEL,
   DISPOSABLE_LABEL,
-  routesOf,
   type GoodRevision,
   type Service,
   type StagedUpdate,
 } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import { FULL_WEIGHT, activeStageOf, taskRoleOf } from '@skep/model/staged-update';
 import { exclusiveFoundMounts } from '@skep/model/update-order';
 import { STRATEGY_LABEL, updateStrategyOf } from '@skep/model/update-strategy';

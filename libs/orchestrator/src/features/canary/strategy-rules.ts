@@ -1,4 +1,5 @@
-import { routesOf, type ServiceSpec } from '@skep/model';
+import type { ServiceSpec } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import { isSidecar } from '@skep/model/sidecar';
 import { SLEEP_LABEL, SLEEP_TIMEOUT_LABEL, sleepAfterMsOf } from '@skep/model/sleep';
 import { STACK_LABEL } from '@skep/model/stack-label';

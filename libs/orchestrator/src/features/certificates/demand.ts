@@ -2,11 +2,11 @@ import { OBJECT_ID_LENGTH, sha256Hex } from '@skep/kernel';
 import {
   certificateChooser,
   domainClaimsOf,
-  isPrivateHost,
   proxySettingsOf,
   terminatesTls,
   type Certificate,
 } from '@skep/model';
+import { isPrivateHost } from '@skep/model/domain-name';
 import type { ReadTx } from '@skep/store';
 
 import { routeOwnersOf } from '../routes/route-owners.ts';

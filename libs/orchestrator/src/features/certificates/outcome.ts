@@ -1,11 +1,6 @@
 import { backoffMs, defined, type BackoffPolicy } from '@skep/kernel';
-import {
-  isWildcardHost,
-  type Certificate,
-  type CertificateBundle,
-  type CertificateFailure,
-  type CertificateSettings,
-} from '@skep/model';
+import type { Certificate, CertificateBundle, CertificateFailure, CertificateSettings } from '@skep/model';
+import { isWildcardHost } from '@skep/model/domain-name';
 import type { PatchFields } from '@skep/store';
 
 import { nextRenewalPollMs } from './renewal-info.ts';

@@ -1,11 +1,11 @@
 import { hostOf } from '@skep/kernel';
 import {
   DEFAULT_CERTIFICATE_SETTINGS,
-  isPrivateHost,
   isProxyNode,
   proxySettingsOf,
   type CertificateSettings,
 } from '@skep/model';
+import { isPrivateHost } from '@skep/model/domain-name';
 import type { ReadTx } from '@skep/store';
 
 import { certificateConfigOf } from './config.ts';

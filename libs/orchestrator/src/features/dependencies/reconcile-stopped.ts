@@ -1,4 +1,5 @@
-import { effectiveStopGraceNs, isSuspended, startAfterOf, type Service, type Task } from '@skep/model';
+import { isSuspended, startAfterOf, type Service, type Task } from '@skep/model';
+import { effectiveStopGraceNs } from '@skep/model/defaults';
 import type { ReadTx } from '@skep/store';
 
 import { STOP_WAIT_EXTRA_MS } from '../../core/slots/slot-step.ts';

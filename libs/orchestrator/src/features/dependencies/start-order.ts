@@ -1,15 +1,12 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
   isRollbackRollout,
-  CRASH_LOOP_COUNT_FAILED,
-  crashLoopOf,
   hasExited,
   isEstablished,
   isLostTask,
   isUpdatePaused,
   isUpdateUnfinished,
   rollbackTarget,
-  runsInProgress,
   startAfterOf,
   isRunSkipped,
   blockingPreStart,
@@ -19,7 +16,9 @@ import {
   type StartAfter,
   type Task,
 } from '@skep/model';
+import { CRASH_LOOP_COUNT_FAILED, crashLoopOf } from '@skep/model/crash-loop';
 import { passesReadiness } from '@skep/model/readiness-check';
+import { runsInProgress } from '@skep/model/schedule-labels';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { runsOnce, withRunRevision } from '../../core/revisions/revisions.ts';

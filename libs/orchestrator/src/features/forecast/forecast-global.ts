@@ -1,4 +1,5 @@
-import { constraintsOf, type Service, type Task } from '@skep/model';
+import type { Service, Task } from '@skep/model';
+import { constraintsOf } from '@skep/model/constraint';
 import type { WriteTx } from '@skep/store';
 
 import { eligibleNodes } from '../../core/rollout/reconcile-global.ts';

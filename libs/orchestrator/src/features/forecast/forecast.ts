@@ -1,12 +1,7 @@
-import {
-  runsInProgress,
-  constraintsOf,
-  isRunSkipped,
-  isUpdating,
-  type Service,
-  type Task,
-} from '@skep/model';
+import { isRunSkipped, isUpdating, type Service, type Task } from '@skep/model';
+import { constraintsOf } from '@skep/model/constraint';
 import { completionsOf } from '@skep/model/job-completions';
+import { runsInProgress } from '@skep/model/schedule-labels';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { eligibleNodes } from '../../core/rollout/reconcile-global.ts';

@@ -1,5 +1,6 @@
-import { runsInProgress, type Node, type Task } from '@skep/model';
+import type { Node, Task } from '@skep/model';
 import { completionsOf } from '@skep/model/job-completions';
+import { runsInProgress } from '@skep/model/schedule-labels';
 
 import { judgeRevision } from '../../core/rollout/judge-revision.ts';
 import { vacantNodes } from '../../core/rollout/reconcile-global.ts';

@@ -1,12 +1,6 @@
 import { SwarmError, isDeepEqual, isSwarmError, unwrap } from '@skep/kernel';
-import {
-  encryptionProblemOf,
-  isEncryptedNetwork,
-  staticAddressProblem,
-  type Attachment,
-  type Network,
-  type NetworkAttachment,
-} from '@skep/model';
+import { staticAddressProblem, type Attachment, type Network, type NetworkAttachment } from '@skep/model';
+import { encryptionProblemOf, isEncryptedNetwork } from '@skep/model/network-encryption';
 import { addressOf, attachmentsOn, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { ControlEnv } from '../../core/commands/env.ts';

@@ -1,4 +1,5 @@
-import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL, isEncryptedNetwork, type ServiceSpec } from '@skep/model';
+import type { ServiceSpec } from '@skep/model';
+import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL, isEncryptedNetwork } from '@skep/model/network-encryption';
 import { expect, test } from 'vitest';
 
 import { updateCluster } from '../../admin/cluster/cluster.ts';

@@ -1,5 +1,6 @@
 import { defined } from '@skep/kernel';
-import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL, type Node } from '@skep/model';
+import type { Node } from '@skep/model';
+import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL } from '@skep/model/network-encryption';
 import { expect, test } from 'vitest';
 
 import { updateCluster } from '../../admin/cluster/cluster.ts';

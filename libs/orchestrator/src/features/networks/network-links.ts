@@ -1,5 +1,6 @@
 import { SwarmError } from '@skep/kernel';
-import { encryptionProblemOf, type Node } from '@skep/model';
+import type { Node } from '@skep/model';
+import { encryptionProblemOf } from '@skep/model/network-encryption';
 import { dataPathAddressOf, isPublicAddress } from '@skep/model/node-addresses';
 import type { ReadTx, WriteTx } from '@skep/store';
 

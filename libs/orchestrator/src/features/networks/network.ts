@@ -1,7 +1,5 @@
 import { SwarmError, unwrap } from '@skep/kernel';
 import {
-  ENCRYPTED_OPTION,
-  isEncryptedNetwork,
   isPredefinedNetwork,
   overlayOptionProblem,
   liveSpecs,
@@ -9,6 +7,7 @@ import {
   type NetworkSpec,
   type Service,
 } from '@skep/model';
+import { ENCRYPTED_OPTION, isEncryptedNetwork } from '@skep/model/network-encryption';
 import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import { invalidField, type ControlEnv } from '../../core/commands/env.ts';

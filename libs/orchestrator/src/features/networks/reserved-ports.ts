@@ -1,16 +1,14 @@
 import { defined, type SwarmError } from '@skep/kernel';
 import {
   addressesOverlap,
-  constraintSubject,
-  constraintsOf,
   coversPort,
-  matchesConstraint,
   parsePortRange,
   type Cluster,
   type PortConfig,
   type PortRange,
   type ServiceSpec,
 } from '@skep/model';
+import { constraintSubject, constraintsOf, matchesConstraint } from '@skep/model/constraint';
 import { describeReservedPort } from '@skep/model/reserved-ports';
 import type { ReadTx } from '@skep/store';
 

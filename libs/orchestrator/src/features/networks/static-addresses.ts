@@ -1,5 +1,6 @@
 import type { SwarmError } from '@skep/kernel';
-import { isIpv6Pool, staticAddressProblem, type Network, type ServiceSpec } from '@skep/model';
+import { staticAddressProblem, type Network, type ServiceSpec } from '@skep/model';
+import { isIpv6Pool } from '@skep/model/dual-stack';
 import { projectOf, projectState, type Owner, type ReadTx } from '@skep/store';
 
 import { invalidField } from '../../core/commands/env.ts';

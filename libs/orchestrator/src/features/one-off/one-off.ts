@@ -1,7 +1,6 @@
 import { SwarmError, defined } from '@skep/kernel';
 import {
   STACK_LABEL,
-  hasAutomaticFailover,
   isSidecar,
   sidecarTargetOf,
   type Actor,
@@ -10,6 +9,7 @@ import {
   type Task,
   type TaskSpec,
 } from '@skep/model';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { invalidField } from '../../core/commands/env.ts';

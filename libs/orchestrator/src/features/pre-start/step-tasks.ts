@@ -1,12 +1,6 @@
 import { defined } from '@skep/kernel';
-import {
-  hasAutomaticFailover,
-  stepContainerOf,
-  type PreStartStep,
-  type Service,
-  type Task,
-  type TaskSpec,
-} from '@skep/model';
+import { stepContainerOf, type PreStartStep, type Service, type Task, type TaskSpec } from '@skep/model';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 import type { NewObject, ReadTx, WriteTx } from '@skep/store';
 
 import { isGlobal } from '../../core/tasks/claims.ts';

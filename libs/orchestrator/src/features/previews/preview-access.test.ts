@@ -1,4 +1,5 @@
-import { PREVIEW_DEFAULTS, STACK_LABEL, routesOf, type PreviewSettings } from '@skep/model';
+import { PREVIEW_DEFAULTS, STACK_LABEL, type PreviewSettings } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import { beforeEach, expect, test } from 'vitest';
 
 import { createProject } from '../../admin/projects/projects.ts';

@@ -3,13 +3,11 @@ import { defined, sha256Hex } from '@skep/kernel';
 import {
   STACK_LABEL,
   qualifiedName,
-  routeLabelOf,
-  routesOf,
   type PreviewSettings,
   type Service,
   type ServiceSpec,
 } from '@skep/model';
-import { isRouteLabel } from '@skep/model/route-labels';
+import { isRouteLabel, routeLabelOf, routesOf } from '@skep/model/route-labels';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { ControlEnv } from '../../core/commands/env.ts';

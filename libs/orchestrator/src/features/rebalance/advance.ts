@@ -1,12 +1,7 @@
 import { defined } from '@skep/kernel';
-import {
-  constraintsOf,
-  effectiveStopGraceNs,
-  effectiveUpdateConfig,
-  hasExited,
-  type Service,
-  type Task,
-} from '@skep/model';
+import { hasExited, type Service, type Task } from '@skep/model';
+import { constraintsOf } from '@skep/model/constraint';
+import { effectiveStopGraceNs, effectiveUpdateConfig } from '@skep/model/defaults';
 import type { RebalanceRun, RebalanceState, TaskMove } from '@skep/model/rebalance';
 import type { ReadTx } from '@skep/store';
 

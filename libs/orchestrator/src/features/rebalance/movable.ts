@@ -1,12 +1,6 @@
-import {
-  isSidecar,
-  isSuspended,
-  rebalanceChoiceOf,
-  runsOncePerSlot,
-  type Service,
-  type Task,
-} from '@skep/model';
+import { isSidecar, isSuspended, runsOncePerSlot, type Service, type Task } from '@skep/model';
 import { readinessCheckOf } from '@skep/model/readiness-check';
+import { rebalanceChoiceOf } from '@skep/model/rebalance-label';
 import { hasSlotIdentity, updateOrderOf } from '@skep/model/update-order';
 import type { ReadTx } from '@skep/store';
 

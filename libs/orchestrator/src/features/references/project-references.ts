@@ -7,14 +7,13 @@ import {
   isForeignImage,
   localImageNameOf,
   projectPrefix,
-  routeLabelOf,
-  routesOf,
   sidecarTargetOf,
   startAfterOf,
   START_AFTER_LABEL,
   type Labels,
   type ServiceSpec,
 } from '@skep/model';
+import { routeLabelOf, routesOf } from '@skep/model/route-labels';
 import { hasProjects, imageScopeOf, projectOf, type ReadTx } from '@skep/store';
 
 import { invalidField } from '../../core/commands/env.ts';

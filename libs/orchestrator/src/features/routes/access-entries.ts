@@ -1,5 +1,6 @@
 import { SwarmError, memoizeByObject } from '@skep/kernel';
-import { routesOf, type Route, type ServiceSpec } from '@skep/model';
+import type { Route, ServiceSpec } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import type { ReadTx } from '@skep/store';
 
 import { basicAuthUsersOf } from './basic-auth-users.ts';

@@ -1,18 +1,8 @@
 // Finds the ways around the access restrictions of a route that are not marked as public.
-import {
-  formatDomain,
-  hasImplicitPort,
-  isWildcardHost,
-  nonHttpProtocolOf,
-  routeLabelOf,
-  routesOf,
-  standardPortOf,
-  wildcardOf,
-  type PortConfig,
-  type Route,
-  type ServiceSpec,
-} from '@skep/model';
+import { nonHttpProtocolOf, type PortConfig, type Route, type ServiceSpec } from '@skep/model';
+import { formatDomain, isWildcardHost, wildcardOf } from '@skep/model/domain-name';
 import { declaredPortOf } from '@skep/model/port-readiness';
+import { hasImplicitPort, routeLabelOf, routesOf, standardPortOf } from '@skep/model/route-labels';
 import { settingValue } from '@skep/model/settings';
 import { projectOf, type ReadTx } from '@skep/store';
 

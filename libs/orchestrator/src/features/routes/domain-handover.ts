@@ -3,17 +3,17 @@ import {
   STACK_LABEL,
   claimedDomainsOf,
   domainClaimsOf,
-  formatDomain,
   isServingTask,
   liveSpecs,
-  routesOf,
   type DomainHandover,
   type Route,
   type Service,
   type ServiceSpec,
   type Task,
 } from '@skep/model';
+import { formatDomain } from '@skep/model/domain-name';
 import { isReadyTask } from '@skep/model/readiness-check';
+import { routesOf } from '@skep/model/route-labels';
 import { settingValue } from '@skep/model/settings';
 import type { ReadTx, WriteTx } from '@skep/store';
 

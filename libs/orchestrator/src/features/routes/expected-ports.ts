@@ -1,15 +1,13 @@
 import {
-  hasImplicitPort,
   isServingTask,
-  routesOf,
   serviceOfTask,
   slotOrNodeOf,
-  standardPortOf,
   type PortConfig,
   type Service,
   type Task,
 } from '@skep/model';
-import { type ReadTx, type WriteTx } from '@skep/store';
+import { hasImplicitPort, routesOf, standardPortOf } from '@skep/model/route-labels';
+import type { ReadTx, WriteTx } from '@skep/store';
 
 import { portTargetOf, trafficSpecOf, type TrafficSpec } from './task-targets.ts';
 

@@ -3,15 +3,14 @@ import {
   certificateChooser,
   domainClaimsOf,
   isProxyNode,
-  isWildcardHost,
-  parseHostName,
-  parseNetwork,
   proxySettingsOf,
   type Cluster,
   type ProxySettings,
   type ServiceSpec,
 } from '@skep/model';
+import { isWildcardHost, parseHostName } from '@skep/model/domain-name';
 import { PROXY_HEADER_BYTES } from '@skep/model/proxy-limits';
+import { parseNetwork } from '@skep/model/route-labels';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { invalidField } from '../../core/commands/env.ts';

@@ -1,16 +1,7 @@
 // Keeps the restrictions of a service through the changes that do not remove them explicitly.
 import { SwarmError, defined, sha256Hex } from '@skep/kernel';
-import {
-  formatDomain,
-  hasImplicitPort,
-  isRouteLabel,
-  routeLabelOf,
-  parseRoutes,
-  routesOf,
-  type Labels,
-  type Service,
-  type ServiceSpec,
-} from '@skep/model';
+import type { Labels, Service, ServiceSpec } from '@skep/model';
+import { formatDomain } from '@skep/model/domain-name';
 import {
   isAtLeastAsStrict,
   isRestriction,
@@ -19,6 +10,7 @@ import {
   restrictionsOf,
   type MappedRestriction,
 } from '@skep/model/restrictions';
+import { hasImplicitPort, isRouteLabel, parseRoutes, routeLabelOf, routesOf } from '@skep/model/route-labels';
 
 import { basicAuthReferenceOf } from './basic-auth-users.ts';
 import { accessOptionsOf, ownBypassesOf } from './bypasses.ts';

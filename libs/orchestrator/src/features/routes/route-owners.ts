@@ -2,10 +2,10 @@ import {
   CONSOLE_ROUTE_ID,
   consoleRouteOf,
   proxySettingsOf,
-  routesOf,
   type RouteOwner,
   type Service,
 } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import type { ReadTx } from '@skep/store';
 
 import { domainRanksOf, servedRoutesOf } from './served-routes.ts';

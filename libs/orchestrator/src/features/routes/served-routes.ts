@@ -1,13 +1,7 @@
 import { memoizeByObject } from '@skep/kernel';
-import {
-  claimedDomainsOf,
-  formatDomain,
-  routesOf,
-  type Route,
-  type ServedRoute,
-  type Service,
-  type ServiceSpec,
-} from '@skep/model';
+import { claimedDomainsOf, type Route, type ServedRoute, type Service, type ServiceSpec } from '@skep/model';
+import { formatDomain } from '@skep/model/domain-name';
+import { routesOf } from '@skep/model/route-labels';
 
 import { basicAuthSecretIdOf } from './basic-auth-users.ts';
 

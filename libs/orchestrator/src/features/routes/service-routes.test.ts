@@ -1,4 +1,5 @@
-import { STACK_LABEL, routesOf, type ServiceSpec } from '@skep/model';
+import { STACK_LABEL, type ServiceSpec } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import { describe, expect, test } from 'vitest';
 
 import { newTask } from '../../core/slots/apply-task-plan.ts';

@@ -3,20 +3,17 @@ import {
   STACK_LABEL,
   claimedDomainsOf,
   domainClaimsOf,
-  formatDomain,
-  hasAccessList,
   identityHeadersOf,
   isPredefinedNetwork,
-  parseRoutes,
   proxySettingsOf,
-  routeLabelOf,
-  routesOf,
   type DomainClaim,
   type ProxySettings,
   type Route,
   type Service,
   type ServiceSpec,
 } from '@skep/model';
+import { formatDomain } from '@skep/model/domain-name';
+import { hasAccessList, parseRoutes, routeLabelOf, routesOf } from '@skep/model/route-labels';
 import type { ReadTx } from '@skep/store';
 
 import { invalidField } from '../../core/commands/env.ts';

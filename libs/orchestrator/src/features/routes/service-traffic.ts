@@ -1,14 +1,7 @@
 import { defined } from '@skep/kernel';
-import {
-  hasReleaseFailed,
-  isServingTask,
-  routeLabelOf,
-  routesOf,
-  type Service,
-  type ServiceSpec,
-  type Task,
-} from '@skep/model';
+import { hasReleaseFailed, isServingTask, type Service, type ServiceSpec, type Task } from '@skep/model';
 import { LISTENING_PORTS_MAX, PORT_READINESS_LABEL } from '@skep/model/port-readiness';
+import { routeLabelOf, routesOf } from '@skep/model/route-labels';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { invalidField } from '../../core/commands/env.ts';

@@ -1,14 +1,6 @@
-import {
-  hasImplicitPort,
-  routesOf,
-  standardPortOf,
-  type PortConfig,
-  type Route,
-  type Service,
-  type ServiceSpec,
-  type Task,
-} from '@skep/model';
+import type { PortConfig, Route, Service, ServiceSpec, Task } from '@skep/model';
 import { exposedPortOf, resolveImplicitPort } from '@skep/model/port-readiness';
+import { hasImplicitPort, routesOf, standardPortOf } from '@skep/model/route-labels';
 
 import { isTaskCurrent } from '../../core/tasks/spec-change.ts';
 import { counterpartOf, isSameMode, labelNameOf } from './served-routes.ts';

@@ -1,5 +1,6 @@
 import { defined, formatDurationMs, isFromFuture } from '@skep/kernel';
-import { runsInProgress, type JobRun, type ScheduleSettings, type ScheduleState } from '@skep/model';
+import type { JobRun, ScheduleSettings, ScheduleState } from '@skep/model';
+import { runsInProgress } from '@skep/model/schedule-labels';
 
 import { lastTick, nextTick } from '../../core/cron/cron.ts';
 import { CONCURRENT_RUNS_MAX } from '../../core/cron/schedule-settings.ts';

@@ -1,4 +1,5 @@
-import { runsInProgress, type JobRun, type ScheduleState, type Service } from '@skep/model';
+import type { JobRun, ScheduleState, Service } from '@skep/model';
+import { runsInProgress } from '@skep/model/schedule-labels';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { changedFromOf } from '../../core/commands/env.ts';

@@ -1,6 +1,5 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
-  SCHEDULE_LABELS,
   splitCronZone,
   isJobMode,
   type JobRun,
@@ -8,6 +7,7 @@ import {
   type Service,
   type ServiceSpec,
 } from '@skep/model';
+import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import type { WriteTx } from '@skep/store';
 
 import { invalidField } from '../../core/commands/env.ts';

@@ -1,13 +1,6 @@
 import { SwarmError } from '@skep/kernel';
-import {
-  isAheadOfClock,
-  runsInProgress,
-  isJobMode,
-  type JobRun,
-  type ScheduleSettings,
-  type ScheduleState,
-  type Service,
-} from '@skep/model';
+import { isJobMode, type JobRun, type ScheduleSettings, type ScheduleState, type Service } from '@skep/model';
+import { isAheadOfClock, runsInProgress } from '@skep/model/schedule-labels';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { ticksFrom } from '../../core/cron/cron.ts';

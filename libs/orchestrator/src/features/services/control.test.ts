@@ -2,10 +2,10 @@ import { defined } from '@skep/kernel';
 import {
   DEFAULT_CLUSTER_SETTINGS,
   HOST_NETWORKS_LABEL,
-  defaultClusterSpec,
   type PortConfig,
   type ServiceSpec,
 } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
 import { Store } from '@skep/store';
 import { describe, expect, test } from 'vitest';
 

@@ -1,4 +1,5 @@
-import { PEER_DISCOVERY_LABEL, type ServiceSpec } from '@skep/model';
+import type { ServiceSpec } from '@skep/model';
+import { PEER_DISCOVERY_LABEL } from '@skep/model/peer-discovery';
 import { expect, test } from 'vitest';
 
 import { TestStore, aSpec } from '../../testing/test-store.ts';

@@ -1,21 +1,18 @@
 import {
   AT_MOST_ONCE_LABEL,
-  FAILOVER_LABEL,
   IMAGE_ACTION_LABEL,
   IMAGE_RANGE_LABEL,
   IMAGE_WATCH_LABEL,
-  PEER_DISCOVERY_LABEL,
   hasAtMostOnceLabel,
-  hasAutomaticFailover,
-  hasPeerDiscovery,
   isNetworkMode,
-  isRouteLabel,
-  routesOf,
   taggedNameOf,
   unpublishedMeshPort,
   type ServiceSpec,
 } from '@skep/model';
+import { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from '@skep/model/peer-discovery';
+import { isRouteLabel, routesOf } from '@skep/model/route-labels';
 import { isEnforced, labelProblems, settingValue } from '@skep/model/settings';
+import { FAILOVER_LABEL, hasAutomaticFailover } from '@skep/model/task-lease';
 import type { ReadTx } from '@skep/store';
 
 import { invalidField } from '../../core/commands/env.ts';

@@ -4,7 +4,6 @@ import {
   describeLogDriverProblem,
   isNetworkMode,
   logDriverProblem,
-  parseConstraints,
   retainedSpecs,
   volumeDriverProblem,
   isJobMode,
@@ -14,6 +13,7 @@ import {
   type ServiceSpec,
   type TaskSpec,
 } from '@skep/model';
+import { parseConstraints } from '@skep/model/constraint';
 import { ignoredEndpointOptions } from '@skep/model/ignored-options';
 import { volumeLabelError } from '@skep/model/settings';
 import { projectOf, projectState, type ReadTx } from '@skep/store';

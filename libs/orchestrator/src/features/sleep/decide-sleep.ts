@@ -1,6 +1,5 @@
 import {
   blockingPreStart,
-  effectiveUpdateConfig,
   isProxyNode,
   isUpdateUnfinished,
   proxySettingsOf,
@@ -8,6 +7,7 @@ import {
   type Node,
   type Service,
 } from '@skep/model';
+import { effectiveUpdateConfig } from '@skep/model/defaults';
 import { sleepAfterMsOf } from '@skep/model/sleep';
 import type { ReadTx } from '@skep/store';
 

@@ -1,15 +1,14 @@
 // The automatic updates and failovers that a restored stack does not get.
 import {
   AT_MOST_ONCE_LABEL,
-  FAILOVER_LABEL,
   FILE_DIGEST_LABEL,
   IMAGE_WATCH_LABEL,
-  hasAutomaticFailover,
   type Labels,
   type ServiceSpec,
   type StackDefinition,
 } from '@skep/model';
 import { settingValue } from '@skep/model/settings';
+import { FAILOVER_LABEL, hasAutomaticFailover } from '@skep/model/task-lease';
 import type { ReadTx } from '@skep/store';
 
 import { LEASE_MANAGERS_MIN, managerCount } from '../../core/failover/leases.ts';

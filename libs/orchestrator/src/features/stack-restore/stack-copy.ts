@@ -10,7 +10,6 @@ import {
   formatDataDirectories,
   formatDataSources,
   formatStartAfter,
-  isEncryptedNetwork,
   normalizeHostPath,
   startAfterOf,
   parseSidecarNetwork,
@@ -22,6 +21,7 @@ import {
   type StackDefinition,
   type TaskSpec,
 } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import type { ReadTx } from '@skep/store';
 
 import { isHarmlessBind, isWithin, withoutHostAccess } from './isolation.ts';

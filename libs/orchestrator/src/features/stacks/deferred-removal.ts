@@ -1,4 +1,5 @@
-import { runsOncePerSlot, liveSpecs, routesOf, type Service, type ServiceSpec } from '@skep/model';
+import { runsOncePerSlot, liveSpecs, type Service, type ServiceSpec } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { hasStaticPort } from '../../placement/allocator/ports.ts';

@@ -3,13 +3,13 @@ import {
   DATA_SOURCES_LABEL,
   FILE_DIGEST_LABEL,
   canonicalSpec,
-  effectiveRestartPolicy,
   isSameSpec,
   isJobMode,
   type Service,
   type ServiceSpec,
   type GoodStackRevision,
 } from '@skep/model';
+import { effectiveRestartPolicy } from '@skep/model/defaults';
 import type { WriteTx } from '@skep/store';
 
 import type { ControlEnv } from '../../core/commands/env.ts';

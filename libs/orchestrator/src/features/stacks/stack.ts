@@ -1,7 +1,6 @@
 import { SwarmError, defined, runSteps } from '@skep/kernel';
 import {
   STACK_LABEL,
-  isEncryptedNetwork,
   isSidecar,
   sidecarTargetOf,
   type ConfigSpec,
@@ -13,6 +12,7 @@ import {
   type StackSnapshot,
   type StackGit,
 } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import { ENTRY_CHANGES_MAX, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { ControlEnv } from '../../core/commands/env.ts';

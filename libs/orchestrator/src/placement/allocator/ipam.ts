@@ -14,13 +14,9 @@ import {
   type IpPrefix,
   type Result,
 } from '@skep/kernel';
-import {
-  DEFAULT_SUBNET_PREFIX_LENGTH,
-  isIpv6Pool,
-  type IpamConfig,
-  type Network,
-  type NetworkSpec,
-} from '@skep/model';
+import type { IpamConfig, Network, NetworkSpec } from '@skep/model';
+import { DEFAULT_SUBNET_PREFIX_LENGTH } from '@skep/model/defaults';
+import { isIpv6Pool } from '@skep/model/dual-stack';
 import { describeRange, type HostRange } from '@skep/model/host-ranges';
 import { projectOf, type ReadTx } from '@skep/store';
 

@@ -1,10 +1,5 @@
-import {
-  HOST_NETWORKS_LABEL,
-  IPV6_DISABLED_LABEL,
-  type IpamConfig,
-  type Network,
-  type NetworkSpec,
-} from '@skep/model';
+import { HOST_NETWORKS_LABEL, type IpamConfig, type Network, type NetworkSpec } from '@skep/model';
+import { IPV6_DISABLED_LABEL } from '@skep/model/dual-stack';
 import { beforeEach, expect, test } from 'vitest';
 
 import { createNetwork } from '../../features/networks/network.ts';

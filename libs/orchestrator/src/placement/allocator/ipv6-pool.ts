@@ -13,15 +13,8 @@ import {
   type IpPrefix,
   type Result,
 } from '@skep/kernel';
-import {
-  BRIDGE_OPTION,
-  IPV6_MTU_MIN,
-  dualStackOf,
-  isIpv6Pool,
-  type IpamConfig,
-  type Network,
-  type NetworkSpec,
-} from '@skep/model';
+import { BRIDGE_OPTION, type IpamConfig, type Network, type NetworkSpec } from '@skep/model';
+import { IPV6_MTU_MIN, dualStackOf, isIpv6Pool } from '@skep/model/dual-stack';
 
 type Pool = NonNullable<Network['ipam']>[number];
 

@@ -1,13 +1,6 @@
 import { fail, ok, type Result } from '@skep/kernel';
-import {
-  DYNAMIC_PORT_FIRST,
-  DYNAMIC_PORT_LAST,
-  coversPort,
-  isLoopback,
-  specificAddress,
-  type PortConfig,
-  type Service,
-} from '@skep/model';
+import { coversPort, isLoopback, specificAddress, type PortConfig, type Service } from '@skep/model';
+import { DYNAMIC_PORT_FIRST, DYNAMIC_PORT_LAST } from '@skep/model/defaults';
 import type { ReadTx } from '@skep/store';
 
 import { hostModePorts } from '../../core/tasks/task-ports.ts';

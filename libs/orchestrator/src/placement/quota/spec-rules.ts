@@ -7,13 +7,13 @@ import {
   parsePortRange,
   pinnedDigestOf,
   registryName,
-  routesOf,
   type Node,
   type PortConfig,
   type ProjectQuota,
   type QuotaViolation,
   type ServiceSpec,
 } from '@skep/model';
+import { routesOf } from '@skep/model/route-labels';
 
 import { hasOnlyForeignNodes } from './project-nodes.ts';
 

@@ -1,8 +1,5 @@
 import {
-  constraintsOf,
-  isEncryptedNetwork,
   isSidecar,
-  type ConstraintSubject,
   type GenericResource,
   type Platform,
   type PortConfig,
@@ -10,6 +7,8 @@ import {
   type Task,
   type TaskReason,
 } from '@skep/model';
+import { constraintsOf, type ConstraintSubject } from '@skep/model/constraint';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 import type { ReadTx } from '@skep/store';
 
 import { compileConstraint } from '../../core/tasks/node-fitness.ts';

@@ -1,13 +1,7 @@
 import { formatBytes } from '@skep/kernel';
-import {
-  IPV6_DISABLED_LABEL,
-  conditionOf,
-  encryptionProblemOf,
-  isPluginDriver,
-  ociArchitecture,
-  type Platform,
-  type TaskReason,
-} from '@skep/model';
+import { conditionOf, isPluginDriver, ociArchitecture, type Platform, type TaskReason } from '@skep/model';
+import { IPV6_DISABLED_LABEL } from '@skep/model/dual-stack';
+import { encryptionProblemOf } from '@skep/model/network-encryption';
 import { NO_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 
 import { hasDiskPressure } from '../../core/tasks/disk-pressure.ts';

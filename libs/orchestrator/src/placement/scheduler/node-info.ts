@@ -1,5 +1,6 @@
 import { hostOf } from '@skep/kernel';
-import { constraintSubject, type ConstraintSubject, type GenericResource, type Node } from '@skep/model';
+import type { GenericResource, Node } from '@skep/model';
+import { constraintSubject, type ConstraintSubject } from '@skep/model/constraint';
 import { NO_SYSTEM_RESERVED, systemReservedOn, type CpuAndMemory } from '@skep/model/system-reserved';
 
 import { GenericPool } from './generic-resources.ts';

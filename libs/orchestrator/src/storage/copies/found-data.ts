@@ -2,7 +2,6 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
   compareTaskStates,
-  hasAutomaticFailover,
   isDataDirectory,
   isLostTask,
   isNodeLocal,
@@ -14,6 +13,7 @@ import {
 } from '@skep/model';
 import { parseSlotVolume, type FoundData } from '@skep/model/found-data';
 import { wantsVolumeSet } from '@skep/model/replication';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { claimsOf, identityOf, type NodeIdentity, type SlotSpec } from '../../core/tasks/claims.ts';
@@ -136,7 +136,7 @@ function bindData(
 }
 
 function restartWithData(tx: WriteTx, { id, status }: Task, volume: string): void {
-  tx.patch('task', id, { desiredState: 'shutdown', isInterrupted: true });
+  tx.patch('task', id, { desiredState: 'shutdown', isInterrupted: true }, { when: { lostAtMs: null } });
   tx.setTaskStatus(id, { ...status, reason: { code: 'volume.found', params: { volume } } });
 }
 

@@ -1,13 +1,5 @@
-import {
-  constraintsOf,
-  isDataDirectory,
-  isNodeLocal,
-  matchesConstraint,
-  constraintSubject,
-  type Service,
-  type Volume,
-  type VolumeClaim,
-} from '@skep/model';
+import { isDataDirectory, isNodeLocal, type Service, type Volume, type VolumeClaim } from '@skep/model';
+import { constraintSubject, constraintsOf, matchesConstraint } from '@skep/model/constraint';
 import type { ReadTx } from '@skep/store';
 
 import { concurrentTasks, isGlobal, type SlotSpec } from '../../core/tasks/claims.ts';

@@ -3,7 +3,6 @@ import {
   isDataDirectory,
   isNodeLocal,
   isRenaming,
-  parseConstraint,
   volumeIdOf,
   type Node,
   type Service,
@@ -11,6 +10,7 @@ import {
   type Volume,
   type VolumeTransfer,
 } from '@skep/model';
+import { parseConstraint } from '@skep/model/constraint';
 import type { ReadTx } from '@skep/store';
 
 import { claimsOf, isGlobal } from '../../core/tasks/claims.ts';

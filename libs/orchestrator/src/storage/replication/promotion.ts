@@ -1,6 +1,7 @@
 // Decides when the leader promotes a standby: after the loss of the primary, and for a drain.
 import { errorMessage, isSwarmError } from '@skep/kernel';
-import { hasAutomaticFailover, type VolumeSet, type VolumeSetProblem } from '@skep/model';
+import type { VolumeSet, VolumeSetProblem } from '@skep/model';
+import { hasAutomaticFailover } from '@skep/model/task-lease';
 import type { WriteTx } from '@skep/store';
 
 import { expiryDelayMs } from '../../core/failover/leases.ts';

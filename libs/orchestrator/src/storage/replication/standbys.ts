@@ -1,13 +1,7 @@
 // Chooses the standbys of a set. A standby is removed only when better ones are current.
 import { defined } from '@skep/kernel';
-import {
-  attributeOf,
-  constraintSubject,
-  type Node,
-  type Service,
-  type Standby,
-  type VolumeSet,
-} from '@skep/model';
+import type { Node, Service, Standby, VolumeSet } from '@skep/model';
+import { attributeOf, constraintSubject } from '@skep/model/constraint';
 import { isRetiredSet } from '@skep/model/standby';
 import type { WriteTx } from '@skep/store';
 

@@ -1,7 +1,8 @@
 // What a change of the replication settings means for the data and for the tasks.
 import { formatDurationMs } from '@skep/kernel';
-import { FAILOVER_LABEL, hasAutomaticFailover, isNodeLocal, type Service } from '@skep/model';
+import { isNodeLocal, type Service } from '@skep/model';
 import { STANDBYS_LABEL, replicationSettingsOf } from '@skep/model/replication';
+import { FAILOVER_LABEL, hasAutomaticFailover } from '@skep/model/task-lease';
 
 import { isBinding, mayHaveData } from '../copies/locate.ts';
 import type { VolumeIndex } from '../copies/volume-index.ts';

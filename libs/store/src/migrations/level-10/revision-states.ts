@@ -1,5 +1,6 @@
 import { defined } from '@skep/kernel';
-import { effectiveUpdateConfig, isActiveTask, type Revision, type Service, type Task } from '@skep/model';
+import { isActiveTask, type Revision, type Service, type Task } from '@skep/model';
+import { effectiveUpdateConfig } from '@skep/model/defaults';
 
 import type { MigrationStep } from '../migration.ts';
 

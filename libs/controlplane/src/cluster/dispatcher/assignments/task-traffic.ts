@@ -1,16 +1,8 @@
 import { defined, isDeepEqual } from '@skep/kernel';
-import {
-  isLostTask,
-  isRollbackRollout,
-  hasImplicitPort,
-  routesOf,
-  standardPortOf,
-  type Cluster,
-  type Service,
-  type Task,
-} from '@skep/model';
+import { isLostTask, isRollbackRollout, type Cluster, type Service, type Task } from '@skep/model';
 import { PORT_READINESS_LABEL, exposedPortOf, isAwaitingPort } from '@skep/model/port-readiness';
 import { passesReadiness } from '@skep/model/readiness-check';
+import { hasImplicitPort, routesOf, standardPortOf } from '@skep/model/route-labels';
 import { sleepAfterMsOf } from '@skep/model/sleep';
 import { taskRoleOf } from '@skep/model/staged-update';
 import { updateStrategyOf } from '@skep/model/update-strategy';

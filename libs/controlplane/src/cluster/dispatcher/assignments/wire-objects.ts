@@ -4,8 +4,6 @@ import {
   compareTaskStates,
   stopSettingsOf,
   evenPortsOf,
-  hasPeerDiscovery,
-  isIpv6Pool,
   NODE_DOWN_REASON,
   isLostTask,
   isServingTask,
@@ -21,8 +19,10 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
+import { isIpv6Pool } from '@skep/model/dual-stack';
 import { hasNetworkPolicy } from '@skep/model/network-policy';
 import { dataPathAddressOf, otherAddressesOf } from '@skep/model/node-addresses';
+import { hasPeerDiscovery } from '@skep/model/peer-discovery';
 import { isReadyTask } from '@skep/model/readiness-check';
 import { servedRoutesOf } from '@skep/orchestrator';
 import { addressOf } from '@skep/store';

@@ -1,11 +1,10 @@
+import type { Cluster, Node } from '@skep/model';
 import {
   DEFAULT_NETWORK_KEY_INTERVAL_MS,
   WIREGUARD_LABEL,
   isEncryptedNetwork,
   wireGuardIdentityOf,
-  type Cluster,
-  type Node,
-} from '@skep/model';
+} from '@skep/model/network-encryption';
 import type { WireGuardPeer } from '@skep/wire';
 
 import type { AssignmentView } from './assignment-view.ts';

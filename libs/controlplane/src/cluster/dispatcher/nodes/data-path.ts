@@ -1,16 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
-import { dataPathAddressOf } from '@skep/model/node-addresses';
 
 import { Mutex } from '@skep/io/concurrency';
 import { defined, errorMessage } from '@skep/kernel';
+import { DATA_PATH_CONDITIONS, type Node, type ObservedCondition } from '@skep/model';
 import {
-  DATA_PATH_CONDITIONS,
   WIREGUARD_OVERHEAD_BYTES,
   isEncryptedNetwork,
   wireGuardIdentityOf,
-  type Node,
-  type ObservedCondition,
-} from '@skep/model';
+} from '@skep/model/network-encryption';
+import { dataPathAddressOf } from '@skep/model/node-addresses';
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 import type { DataPathResult } from '@skep/wire';

@@ -1,6 +1,7 @@
 import { defined } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, WIREGUARD_LABEL } from '@skep/model';
+import { SESSION_LEVEL_LABEL } from '@skep/model';
 import type { Attachment, Certificate, Cluster, Network, Node, Service, Task, TaskState } from '@skep/model';
+import { WIREGUARD_LABEL } from '@skep/model/network-encryption';
 import type { StoreEvent, Kind, NewObject, ObjectOf } from '@skep/store';
 import type { AssignmentChange } from '@skep/wire';
 

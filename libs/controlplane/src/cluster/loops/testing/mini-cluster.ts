@@ -6,7 +6,6 @@ import {
   SESSION_LEVEL,
   SESSION_LEVEL_LABEL,
   compareTaskStates,
-  defaultClusterSpec,
   isActiveTask,
   isLostTask,
   isStatusStale,
@@ -19,6 +18,7 @@ import {
   type TaskState,
   type TaskStatus,
 } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
 import { recordReport } from '@skep/orchestrator';
 import { createCluster } from '@skep/orchestrator/admin/cluster/cluster';
 import {

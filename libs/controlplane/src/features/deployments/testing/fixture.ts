@@ -8,7 +8,6 @@ import { expect, vi } from 'vitest';
 import { setUp } from '../../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec } from '../../../cluster/loops/testing/mini-cluster.ts';
 import { ControllerLoop } from '../../../consensus/leadership/controller.ts';
-import { conditionsOf } from '../../notifications/testing/conditions-of.ts';
 import { DeploymentController, type DeploymentPorts } from '../deployment-controller.ts';
 import { recordServiceDeployment, recordStackDeployment } from '../record.ts';
 
@@ -86,12 +85,5 @@ export class Fixture {
 
   states(name?: string): string[] {
     return this.all(name).map(({ state }) => state);
-  }
-
-  /** Returns the code and the deployment of each notification about a rollout. */
-  notices(): unknown[] {
-    return conditionsOf(this.cluster.store.view(), this.cluster.nowMs)
-      .conditions.filter(({ kind }) => kind === 'rollout')
-      .map(({ reason }) => [reason.code, reason.params['deployment']]);
   }
 }

@@ -1,5 +1,5 @@
 import type { Observations } from '@skep/health';
-import { defaultClusterSpec } from '@skep/model';
+import { defaultClusterSpec } from '@skep/model/defaults';
 import { KINDS, Store, type Kind, type ReadTx } from '@skep/store';
 
 import { HealthMonitor } from '../../health/health-monitor.ts';

@@ -1,5 +1,11 @@
+import type { TaskPlan } from '../slots/task-plan.ts';
 import { isAvailable, type Slot } from '../tasks/slot.ts';
 import type { SlotProgress } from './slot-progress.ts';
+
+export interface RolloutPlan extends TaskPlan {
+  /** The progress of each slot, while a rollout is in progress. */
+  progress?: RolloutProgress;
+}
 
 /** The slots that can affect the next step of a rollout. `watched` may include others too. */
 export interface WatchedSlots {

@@ -2,9 +2,9 @@ import type { Service, Task } from '@skep/model';
 import { expect, test } from 'vitest';
 
 import { aSpec } from '../../testing/test-store.ts';
-import { reconcileSlots } from '../rollout/reconcile-incremental.ts';
-import { reconcileReplicated } from '../rollout/reconcile-replicated.ts';
-import { newTask } from './apply-task-plan.ts';
+import { newTask } from '../slots/apply-task-plan.ts';
+import { reconcileSlots } from './reconcile-incremental.ts';
+import { reconcileReplicated } from './reconcile-replicated.ts';
 import { RolloutProgress } from './rollout-progress.ts';
 
 const node = () => ({ id: 'n1', spec: { availability: 'active' }, status: { state: 'ready' } }) as never;

@@ -1,6 +1,11 @@
 import { hasExited, isRollbackRollout, type Task } from '@skep/model';
 
 import { rollbackTargetOf } from '../revisions/revisions.ts';
+import { isOutOfService, pressureOn } from '../slots/handover.ts';
+import { finalTaskOf, seatsOf } from '../slots/seats.ts';
+import { afterEnd } from '../slots/task-exit.ts';
+import { isUpToDate } from '../slots/task-fitness.ts';
+import type { SlotInput } from '../slots/task-plan.ts';
 import { isOnFullDisk } from '../tasks/disk-pressure.ts';
 import { hasPassed, isFailure } from '../tasks/proof.ts';
 import { hasSucceeded, mayHeal } from '../tasks/restart-policy.ts';
@@ -16,11 +21,6 @@ import {
 } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { ATTEMPTS_MAX, ownDeadlineMs } from '../tasks/update-deadline.ts';
-import { isOutOfService, pressureOn } from './handover.ts';
-import { finalTaskOf, seatsOf } from './seats.ts';
-import { afterEnd } from './task-exit.ts';
-import { isUpToDate } from './task-fitness.ts';
-import type { SlotInput } from './task-plan.ts';
 
 /** What a rollout observes in a slot, before any decision of the pass. */
 export interface SlotProgress {
