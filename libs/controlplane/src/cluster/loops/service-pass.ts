@@ -94,12 +94,8 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     return true;
   }
   const input = inputOf(tx, service, context);
-  const { tasks, wakeAtMs: settleAtMs } = settleLostTasks(
-    tx,
-    input,
-    () => tx.tasksByService(serviceId),
-    context,
-  );
+  const read = (): readonly Task[] => tx.tasksByService(serviceId);
+  const { tasks, wakeAtMs: settleAtMs } = settleLostTasks(tx, input, read, context);
   const wait = blockingDependency(tx, service, tx.nowMs);
   recordWait(tx, service, wait);
   const hold = runPreStart(tx, service, wait && dependencyHold(tx, wait), context);
@@ -132,7 +128,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   }
   const current = tx.get('service', serviceId);
   const isIdle = plan.create.length + plan.stop.length + plan.start.length + plan.lose.length === 0;
-  const remaining = isIdle ? tasks : tx.tasksByService(serviceId);
+  const remaining = isIdle ? tasks : read();
   const reapAtMs = reapTasks(tx, remaining, current);
   removeServiceIfEmpty(tx, current);
   context.taskCount += remaining.length + plan.stop.length;
@@ -144,16 +140,16 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const serviceAtMs = earliest(handoverWakeAtMs(service, tx.nowMs), quotaRetryAtMs, schedule.wakeAtMs);
   const historyAtMs = earliest(settleAtMs, reapAtMs);
   if (settled === undefined) {
-    wakeTimes.set(
-      serviceId,
-      [...plan.wakes.values()].reduce((a, b) => earliest(a, b), earliest(serviceAtMs, historyAtMs)),
-    );
+    wakeTimes.set(serviceId, earliest(serviceAtMs, historyAtMs, firstWakeOf(plan)));
     return plan.hasMore === true;
   }
   setSlotTimers(serviceId, plan, { tasks: remaining, historyAtMs }, context);
   wakeTimes.set(serviceId, earliest(serviceAtMs, plan.wakes.get(SERVICE)));
   return false;
 }
+
+const firstWakeOf = ({ wakes }: TaskPlan): number | undefined =>
+  wakes.size === 0 ? undefined : [...wakes.values()].reduce((a, b) => Math.min(a, b));
 
 /** Each slot of a settled service has its own timer. Otherwise each restart delay would end in another full pass. */
 function setSlotTimers(
