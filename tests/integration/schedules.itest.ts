@@ -88,7 +88,7 @@ test('jobs and one-off tasks stay on the good release after a failed migration',
     await swarmOk('schedule', 'run', job);
     expect((await swarmOk('schedule', 'logs', '--raw', job)).trim()).toBe('release 1');
   }
-  expect((await swarmOk('run', 'unit_web', 'printenv', 'V')).trim()).toBe('1');
+  expect((await swarmOk('run', 'unit_web', 'sh', '-c', 'echo $V')).trim()).toBe('1');
   await swarmOk('stack', 'rollback', 'unit');
   const again = await fixture.swarm('h1', 'stack', 'rollback', 'unit');
   expect(again.stderr).toContain('stack unit was already rolled back');

@@ -66,10 +66,12 @@ type History = States & Pick<Service, 'previousSpec' | 'previousSpecVersion' | '
 
 /** A candidate that has not served is restored only if no revision before it is known to be better. */
 function isRestorable(service: States, specVersion: number): boolean {
-  const { state, hasServed } = revisionOf(service, specVersion);
+  const { state, hasServed, wasWaiting } = revisionOf(service, specVersion);
   const isBetter = (other: Revision): boolean =>
     other.specVersion < specVersion && (other.state === 'good' || other.hasServed === true);
-  return state === 'candidate' ? (hasServed ?? service.revisions?.some(isBetter) !== true) : state === 'good';
+  return state === 'candidate'
+    ? (hasServed ?? !(wasWaiting ?? service.revisions?.some(isBetter) ?? false))
+    : state === 'good';
 }
 
 /**

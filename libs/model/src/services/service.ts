@@ -213,6 +213,8 @@ export const Revision = z.strictObject({
   state: z.enum(['candidate', 'good', 'failed']),
   /** One of its tasks has passed the monitor period. Without an earlier revision to fall back on, a start is enough. */
   hasServed: z.literal(true).optional(),
+  /** It still waited for a dependency or a `pre_start` step when the spec changed, so a rollback must not start it. */
+  wasWaiting: z.literal(true).optional(),
   /** Nothing ran when it was deployed, so the last good revision starts only if this one fails. */
   isColdStart: z.literal(true).optional(),
 });

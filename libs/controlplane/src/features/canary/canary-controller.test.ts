@@ -164,3 +164,13 @@ test('an old task that returns during a rollback displaces the revision that is 
   await cluster.passAsync(10_000);
   expect(cluster.running(id).map((task) => task.id)).toContain(old.id);
 });
+
+test('a second rollback does not make a revision live that was never promoted', async () => {
+  const { cluster, id, release } = start('blue-green');
+  release();
+  await cluster.passAsync(60_000);
+  expect(cluster.view.get('service', id)?.stagedUpdate?.waitsFor).toBe('promotion');
+  cluster.run((tx) => rollbackService(tx, { service: id }));
+  await cluster.passAsync(60_000);
+  expect(() => cluster.run((tx) => rollbackService(tx, { service: id }))).toThrow('that has run');
+});

@@ -147,7 +147,7 @@ function verdictAfterReturn(
   }
   // A task that its node has not confirmed may have ended with a reboot, so it displaces no replacement.
   const displaces = !isStatusStale(task.status) && isRunning(task) && canStay(contest, service);
-  const serving = rivals.filter(isServingTask);
+  const serving = rivals.filter((other) => isActive(other) && isAvailable(other));
   if (serving.length === 0) {
     return displaces || !rivals.some((other) => isInTheWay(tx, other, task)) ? 'adopt' : 'wait';
   }

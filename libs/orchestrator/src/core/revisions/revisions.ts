@@ -3,6 +3,7 @@ import { defined, isDeepEqual, memoizeByObject } from '@skep/kernel';
 import {
   DATA_SOURCES_LABEL,
   FILE_DIGEST_LABEL,
+  blockingPreStart,
   hasReleaseFailed,
   isEstablished,
   isLostTask,
@@ -135,10 +136,18 @@ export function afterLateStart(service: Service, good: GoodRevision): RevisionFi
   return { revisions: withRecord(service, record), lastGood: good, priorGood: undefined };
 }
 
+/** Returns the fields after the revision to fall back on has failed before it was proven. */
+export function afterLateFailure(service: Service, { specVersion }: GoodRevision): RevisionFields {
+  return { revisions: withRecord(service, { specVersion, state: 'failed' }), lastGood: undefined };
+}
+
 /** Returns the service with what its tasks show at the moment of a change. */
 function atChange(tx: ReadTx, service: Service): Service {
   if (isEstablished(service) || service.lastGood !== undefined) {
     return service;
+  }
+  if ((service.waitingFor ?? blockingPreStart(service)) !== undefined) {
+    return { ...service, ...afterVerdict(service, { wasWaiting: true }) };
   }
   const isOwn = (task: Task): boolean => isTaskCurrent(service, task) && hasStartedWell(service, task);
   if (isMigration(tx, service)) {

@@ -1,15 +1,22 @@
-import { defined } from '@skep/kernel';
+import { defined, isDeepEqual } from '@skep/kernel';
 import {
   isEstablished,
   isUpdatePaused,
   isUpdateUnfinished,
   revisionOf,
+  type GoodRevision,
   type Revision,
   type ServiceSpec,
   type Task,
 } from '@skep/model';
 
-import { afterLateStart, afterVerdict, hasStartedWell, type Verdict } from '../revisions/revisions.ts';
+import {
+  afterLateFailure,
+  afterLateStart,
+  afterVerdict,
+  hasStartedWell,
+  type Verdict,
+} from '../revisions/revisions.ts';
 import { runStateOf } from '../revisions/run-state.ts';
 import { isRolloutOpen } from '../slots/task-fitness.ts';
 import type { Ruling, SlotInput } from '../slots/task-plan.ts';
@@ -34,7 +41,12 @@ export function judgeRevision(tasks: readonly Task[], input: SlotInput): Ruling 
   }
   const verdict = defined<Revision>({ ...record, ...verdictOn(record, tasks, input) });
   const isChanged = verdict.state !== record.state || verdict.hasServed !== record.hasServed;
-  return isChanged ? { fields: afterVerdict(service, verdict) } : ruleOnLateStart(tasks, input);
+  if (isChanged) {
+    return { fields: afterVerdict(service, verdict) };
+  }
+  return service.lastGood === undefined
+    ? ruleOnLateStart(tasks, input)
+    : ruleOnLateFailure(service.lastGood, tasks, input);
 }
 
 function verdictOn(record: Revision, tasks: readonly Task[], input: SlotInput): Verdict {
@@ -67,12 +79,7 @@ function verdictOn(record: Revision, tasks: readonly Task[], input: SlotInput): 
 /** A first revision whose tasks start only after its update has begun is still the one to fall back on. */
 function ruleOnLateStart(tasks: readonly Task[], input: SlotInput): Ruling | undefined {
   const { service } = input;
-  if (
-    service.lastGood !== undefined ||
-    !isUpdateUnfinished(service) ||
-    isRollback(service) ||
-    isEstablished(service)
-  ) {
+  if (!isUpdateUnfinished(service) || isRollback(service) || isEstablished(service)) {
     return undefined;
   }
   const task = tasks.find(
@@ -90,6 +97,25 @@ function ruleOnLateStart(tasks: readonly Task[], input: SlotInput): Ruling | und
   const spec = [
     previousSpec,
     defined<ServiceSpec>({ ...previousSpec, task: task.spec, labels: task.labels }),
-  ].find((each) => isTaskCurrent({ ...service, spec: each }, task));
+  ].find(
+    (each) =>
+      isDeepEqual(each.task.placement, task.spec.placement) &&
+      isTaskCurrent({ ...service, spec: each }, task),
+  );
   return spec && { fields: afterLateStart(service, { spec, specVersion: task.specVersion }) };
+}
+
+/** A first revision that had only started is no longer the one to fall back on if its tasks then fail. */
+function ruleOnLateFailure(
+  good: GoodRevision,
+  tasks: readonly Task[],
+  { service }: SlotInput,
+): Ruling | undefined {
+  if (revisionOf(service, good.specVersion).state === 'good') {
+    return undefined;
+  }
+  const own = tasks.filter(({ specVersion }) => specVersion === good.specVersion);
+  const hasFailed =
+    own.some((task) => isFailure(service, task)) && !own.some((task) => hasStartedWell(service, task));
+  return hasFailed ? { fields: afterLateFailure(service, good) } : undefined;
 }

@@ -3,7 +3,7 @@ import { isDeepEqual } from '@skep/kernel';
 import { hasExited, isServingTask, type Service, type Task } from '@skep/model';
 import { CRASH_LOOP_COUNT_MIN } from '@skep/model/crash-loop';
 
-import { isAbandoned } from '../revisions/revisions.ts';
+import { isAbandoned, isLastGoodTask } from '../revisions/revisions.ts';
 import { isProven } from '../tasks/proof.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
 import { rolloutPolicy } from '../tasks/rollout-policy.ts';
@@ -118,10 +118,12 @@ export function outcomeOf(contest: Contest, input: SlotInput): 'wins' | 'waits' 
   const revision = challengeOf(contest, input);
   const isHeld = incumbent !== undefined && vacancy === undefined && isRunning(incumbent);
   if (revision === undefined || !isOfRevision(challenger, revision, input)) {
-    return isHeld ? 'loses' : outcomeOfRace(contest);
+    return isHeld && !isReturnToGood(contest, input) ? 'loses' : outcomeOfRace(contest);
   }
-  const isCandidate = vacancy === 'lastGood' && challenger.cause === 'update';
-  if ((vacancy !== undefined && !isCandidate) || hasSucceeded(revision, challenger)) {
+  if (!isAlive(challenger)) {
+    return outcomeAfterEnd(contest, revision);
+  }
+  if (inheritsSeat(contest)) {
     return 'wins';
   }
   if (mayOverlap(revision)) {
@@ -132,6 +134,26 @@ export function outcomeOf(contest: Contest, input: SlotInput): 'wins' | 'waits' 
   }
   // The order has become stop-first after the challenger was allowed to start.
   return (isHeld ? isAvailable : mayBeRunning)(challenger) ? 'wins' : 'loses';
+}
+
+/** A challenger takes an empty seat, unless it is a candidate and the last good revision can restart there. */
+const inheritsSeat = ({ challenger, vacancy }: Contest): boolean =>
+  vacancy === 'open' || (vacancy === 'lastGood' && challenger.cause !== 'update');
+
+/** Whether a new release has interrupted a rollback whose task already serves. */
+const isReturnToGood = ({ challenger, incumbent }: Contest, { service }: SlotInput): boolean =>
+  challenger.cause === 'update' &&
+  isAvailable(challenger) &&
+  isLastGoodTask(service, challenger) &&
+  incumbent !== undefined &&
+  !isLastGoodTask(service, incumbent);
+
+/** A one-shot task wins by completing. One that was rejected waits for its restart delay, but never gets a seat. */
+function outcomeAfterEnd({ challenger, vacancy }: Contest, revision: Service): 'wins' | 'waits' | 'loses' {
+  if (hasSucceeded(revision, challenger)) {
+    return 'wins';
+  }
+  return vacancy === 'open' ? 'loses' : 'waits';
 }
 
 /** A challenger that is no longer needed may be all that runs in its slot, so the first of the two that serves stays. */

@@ -52,7 +52,8 @@ export function reconcileStaged(input: ReconcileInput): TaskPlan {
 function reconcileBoth(input: ReconcileInput, live: TaskSet, trial: TaskSet): TaskPlan {
   const plan = emptyPlan();
   const onTrial = replicasOf({ ...input, ...trial });
-  const ruling = ruleOnTrial(onTrial, input, plan) ?? judgeRevision(trial.tasks, input);
+  // A revision has not served before its switch, whatever its tasks have proved.
+  const ruling = ruleOnTrial(onTrial, input, plan) ?? judgeRevision([], input);
   if (ruling !== undefined) {
     return { ...plan, ruling };
   }

@@ -19,7 +19,10 @@ export function placementGate(tx: ReadTx, service: Service): (task: Task) => Exp
     // Each set of a staged update has its own slots.
     const isOriginal = (other: Task): boolean =>
       isReturning(other) && taskRoleOf(service, other) === taskRoleOf(service, task);
-    const original = task.slot === 0 ? undefined : tx.tasksBySlot(service.id, task.slot).find(isOriginal);
+    const original =
+      task.slot === 0 || task.isChallenger === true
+        ? undefined
+        : tx.tasksBySlot(service.id, task.slot).find(isOriginal);
     if (original !== undefined) {
       return waiting({ code: 'sched.adoption', params: { node: nodeTitle(tx, original.nodeId ?? '') } });
     }
