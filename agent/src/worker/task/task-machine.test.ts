@@ -198,3 +198,10 @@ describe('a task with a lease', () => {
     expect(failedStatus(starting, 'start', new SwarmError('internal', 'killed'))).toMatchObject(status);
   });
 });
+
+test('a lost task whose start was forgotten in a power loss reports the exit of its container', () => {
+  expect(nextStep(situation('ready', 'ready', exited(137)))).toMatchObject({ status: { state: 'starting' } });
+  expect(nextStep(situation('starting', 'ready', exited(137)))).toMatchObject({
+    status: { state: 'failed' },
+  });
+});

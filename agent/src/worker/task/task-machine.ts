@@ -387,7 +387,8 @@ export function nextStep(snapshot: TaskSnapshot): TaskStep {
     case 'preparing':
       return stepPreparing(snapshot);
     case 'ready':
-      if (compareTaskStates(task.desiredState, 'running') < 0) {
+      // A power loss can undo the record of a start, and a lost task then has the desired state `ready` again.
+      if (compareTaskStates(task.desiredState, 'running') < 0 && snapshot.container.kind !== 'exited') {
         return snapshot.isPrepared === true || !canSetUpEarly(task) ? WAIT : { kind: 'makeReady' };
       }
       return advance(snapshot, { state: 'starting', message: 'starting' });
