@@ -2,6 +2,7 @@ import { ControllerLoop } from '@skep/controlplane';
 import { AutoscaleController, type AutoscalePorts } from '@skep/controlplane/autoscale';
 import { isDeepEqual } from '@skep/kernel';
 import {
+  isEstablished,
   isServingTask,
   isUpdatePaused,
   isUpdateUnfinished,
@@ -197,8 +198,12 @@ function checkNoRollout(tx: ReadTx): void {
   }
 }
 
+/** A rollback returns to the good revision, so that is then the current one. */
+const hasGoodRevision = (service: Service): boolean =>
+  service.lastGood !== undefined || isEstablished(service);
+
 function checkDecision(before: Service, after: Service, text: string): void {
-  if (isUpdateUnfinished(before) && before.lastGood === undefined) {
+  if (isUpdateUnfinished(before) && !hasGoodRevision(before)) {
     throw new Violation(
       'anytime_autoscaleWaitsForUpdate',
       `${text} during an update without a good revision`,
@@ -213,7 +218,7 @@ function checkDecision(before: Service, after: Service, text: string): void {
 }
 
 const isPaused = (service: Service | undefined): boolean =>
-  service !== undefined && isUpdatePaused(service) && service.lastGood === undefined;
+  service !== undefined && isUpdatePaused(service) && !hasGoodRevision(service);
 
 /** Without a good revision, a paused update holds the count until a user ends it. */
 function redeployIfPaused(tx: WriteTx): void {

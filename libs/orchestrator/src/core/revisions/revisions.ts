@@ -132,7 +132,7 @@ export const hasStartedWell = (service: Service, task: Task): boolean =>
 
 /** Returns the fields after a task of a replaced revision has started, while the service has none to fall back on. */
 export function afterLateStart(service: Service, good: GoodRevision): RevisionFields {
-  const record = { ...revisionOf(service, good.specVersion), hasServed: true } as const;
+  const record = { specVersion: good.specVersion, state: 'candidate', hasServed: true } as const;
   return { revisions: withRecord(service, record), lastGood: good, priorGood: undefined };
 }
 

@@ -88,7 +88,7 @@ function ruleOnLateStart(tasks: readonly Task[], input: SlotInput): Ruling | und
       isRunning(each) &&
       !isTaskCurrent(service, each) &&
       hasStartedWell(service, each) &&
-      revisionOf(service, each.specVersion).state !== 'failed',
+      (isProven(service, each) || revisionOf(service, each.specVersion).state !== 'failed'),
   );
   if (task === undefined || isRun(input)) {
     return undefined;

@@ -1,4 +1,4 @@
-import { isUpdateUnfinished, revisionOf, type Service, type Task } from '@skep/model';
+import { isEstablished, isUpdateUnfinished, revisionOf, type Service, type Task } from '@skep/model';
 
 import { isAbandoned } from '../revisions/revisions.ts';
 import { isProven, proofDelayOf } from '../tasks/proof.ts';
@@ -219,7 +219,10 @@ function moveAttempt(slot: Slot, pressure: Pressure, retry: Retry | undefined): 
 function keep(step: SlotStep, task: Task): void {
   const { service } = step.input;
   const isOnTrial = revisionOf(service).state !== 'good' || isUpdateUnfinished(service);
-  if (isOnTrial && service.jobIteration === undefined && isUpToDate(task, step.input)) {
+  // Without a good revision, a task of an earlier one may still become the one to fall back on.
+  const isOfInterest =
+    isUpToDate(task, step.input) || (service.lastGood === undefined && !isEstablished(service));
+  if (isOnTrial && isOfInterest && service.jobIteration === undefined) {
     requestProof(step, task);
   }
   if (!isAlive(task) && task.startAfterMs !== undefined) {

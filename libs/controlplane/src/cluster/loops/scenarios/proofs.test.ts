@@ -131,3 +131,17 @@ test('a rejected task that waits for its retry does not inherit the slot of a dr
   cluster.pass(MINUTE_MS);
   expect(scenario.placement).toEqual(['good:1 on n1', 'good:1 on n2']);
 });
+
+test('a first revision that recovers from a failure after its update has begun is the one to fall back on', () => {
+  const scenario = new Scenario(1);
+  const { cluster } = scenario;
+  cluster.images.set('good:1', { endsAs: 'failed' }).set('absent:2', { endsAs: 'rejected' });
+  cluster.pass(1000);
+  cluster.images.delete('good:1');
+  const task = scenario.untilTask('good:1', 'running');
+  scenario.release('absent:2');
+  cluster.pass(MINUTE_MS);
+  scenario.report(task, 'failed');
+  cluster.pass(MINUTE_MS);
+  expect(scenario.images).toEqual(['good:1']);
+});
