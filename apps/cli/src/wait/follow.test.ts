@@ -116,7 +116,7 @@ const why = {
 };
 const broken = aService('web', { tasks: { running: 0, desired: 1 }, slots: { healthy: 0, desired: 1 }, why });
 
-test('a wait has no deadline of its own', async () => {
+test('a wait sets no separate deadline', async () => {
   const results = [...Array<Result>(5).fill(RUNNING), LIVE];
   const { code, stderr } = await follow({ results });
   expect(code).toBeUndefined();

@@ -55,7 +55,7 @@ function stackRollback(
   return isDue ? { scope, state: 'running' } : unrecordedRollback(stack, known, isInterrupted);
 }
 
-/** Returns the state of a rollback that has no deployment of its own. */
+/** Returns the state of a rollback that has no deployment record. */
 function unrecordedRollback(
   stack: Stack,
   known: DeploymentRollback | undefined,

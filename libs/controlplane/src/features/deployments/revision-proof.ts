@@ -3,7 +3,7 @@ import { revisionOf, type Service } from '@skep/model';
 import { effectiveUpdateConfig } from '@skep/model/defaults';
 import { failedSlots, type ServiceSummary } from '@skep/reasons';
 
-/** Whether an earlier revision still stands in for the current one. */
+/** Whether an earlier revision is still the fallback for the current one. */
 export const hasFallback = ({ lastGood }: Service): boolean => lastGood !== undefined;
 
 /** Whether the current revision has proved itself. No deployment is live without this. */

@@ -108,7 +108,7 @@ describe('a scheduled job of a failed release', () => {
     expect(await run(cluster, 'plain')).toBe('succeeded once:1');
   });
 
-  test('follows a rollback of the stack, and an update of its own', async () => {
+  test('follows a rollback of the stack, and a direct update', async () => {
     const cluster = await deployed(release(1), release(2, 'crash:2'));
     await setImage(cluster, 'plain', 'once:3');
     expect(await run(cluster, 'plain')).toBe('succeeded once:3');

@@ -174,7 +174,7 @@ function isPreparedToTakeOver({ challenger, incumbent, vacancy }: Contest, input
   if (incumbent === undefined || vacancy !== undefined || !isAlive(incumbent)) {
     return isReadyToStart(challenger, input);
   }
-  // An unreachable node cannot stop its task. Only an update goes on without it.
+  // An unreachable node cannot stop its task. Only an update continues without it.
   const canStop = challenger.cause === 'update' || isNodeReachable(input.node(incumbent.nodeId ?? ''));
   return (
     canStop &&

@@ -156,7 +156,7 @@ function planIncumbent(step: SlotStep, { incumbent, exit, successor }: Standing)
   }
   const { input } = step;
   if (isTaskCurrent(successor, incumbent) && (successor !== input.service || isUpToDate(incumbent, input))) {
-    // The handover goes on until a task has run, and an update until one is proven.
+    // The handover continues until a task has run, and an update until one is proven.
     const isPending =
       incumbent.cause === 'update'
         ? !isProven(successor, incumbent)

@@ -1,4 +1,4 @@
-// When a task leaves its slot by itself, and whether another one follows it.
+// When a task that has exited leaves its slot, and whether another one follows it.
 import {
   isEstablished,
   isUpdating,

@@ -74,7 +74,7 @@ export class Scenario {
     return { ...task, nodeId: task.nodeId ?? '' };
   }
 
-  /** Whether the agent of a task has been told to stop its container. */
+  /** Whether the assignment of a task requires its agent to stop the container. */
   isStopped({ id }: Task): boolean {
     return !isKept(this.cluster.view.get('task', id));
   }
@@ -95,7 +95,7 @@ export class Scenario {
     this.cluster.run((tx) => tx.setTaskStatus(id, { state, atMs: tx.nowMs, message: state, container }));
   }
 
-  /** The agent reports by itself again, and the cluster settles. */
+  /** Resumes the automatic reports of the agents, and lets the cluster settle. */
   resume(...nodeIds: string[]): void {
     nodeIds.forEach((id) => this.cluster.reviveNode(id));
     this.cluster.pass(2 * MINUTE_MS);
