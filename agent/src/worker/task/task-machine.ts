@@ -387,16 +387,21 @@ export function nextStep(snapshot: TaskSnapshot): TaskStep {
     case 'preparing':
       return stepPreparing(snapshot);
     case 'ready':
-      // A power loss can undo the record of a start, and a lost task then has the desired state `ready` again.
-      if (compareTaskStates(task.desiredState, 'running') < 0 && snapshot.container.kind !== 'exited') {
-        return snapshot.isPrepared === true || !canSetUpEarly(task) ? WAIT : { kind: 'makeReady' };
-      }
-      return advance(snapshot, { state: 'starting', message: 'starting' });
+      return stepReady(snapshot);
     case 'starting':
       return stepStarting(snapshot);
     default:
       return stepRunning(snapshot);
   }
+}
+
+function stepReady(snapshot: TaskSnapshot): TaskStep {
+  const { task } = snapshot;
+  // A power loss can undo the record of a start, and a lost task then has the desired state `ready` again.
+  if (compareTaskStates(task.desiredState, 'running') < 0 && snapshot.container.kind !== 'exited') {
+    return snapshot.isPrepared === true || !canSetUpEarly(task) ? WAIT : { kind: 'makeReady' };
+  }
+  return advance(snapshot, { state: 'starting', message: 'starting' });
 }
 
 function stepRunning(snapshot: TaskSnapshot): TaskStep {
