@@ -2,6 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import { isTerminalState, originServiceIdOf, type Node, type Service, type TaskSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { isTaskCurrent } from '../core/tasks/spec-change.ts';
 import { desiredStateOf, isShownRunning, isWanted, meetsConstraints } from './observations.ts';
 
 /** Liveness: once the faults stop, every service reaches its desired state. Describes the first violation, if any. */
@@ -62,7 +63,10 @@ function replicaProblem(tx: ReadTx, service: Service): string | undefined {
   }
   const state = service.updateStatus?.state;
   const requested = containerSettings(service.spec.task);
-  const isOutdated = running.some(({ spec }) => !isDeepEqual(containerSettings(spec), requested));
+  // The product's comparison covers every setting. It can add a violation, but cannot excuse one.
+  const isOutdated = running.some(
+    (task) => !isDeepEqual(containerSettings(task.spec), requested) || !isTaskCurrent(service, task),
+  );
   if (isOutdated && state?.endsWith('paused') !== true) {
     return 'has outdated tasks';
   }

@@ -1,4 +1,4 @@
-import { slotOrNodeOf, type Node, type Service, type ServiceSpec, type Task } from '@skep/model';
+import { slotOrNodeOf, type Node, type Service, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { CreationOrder, RecentEntries, isLost, isWanted } from './observations.ts';
@@ -20,8 +20,8 @@ export class SlotExclusivityChecker {
   readonly #order = new CreationOrder();
   /** The nodes that were not ready, and the services that were start-first, until one of the last entries. */
   readonly #recent = new RecentEntries();
-  /** The specs that users have requested, by service and spec version. */
-  readonly #specs = new Map<string, ServiceSpec>();
+  /** Whether a revision is start-first, by service and spec version. */
+  readonly #startsFirst = new Map<string, boolean>();
   /** The versions that have been on trial, by service. */
   readonly #staged = new Map<string, Set<number>>();
   readonly #running = new Map<string, Set<TrackedTask>>();
@@ -47,11 +47,12 @@ export class SlotExclusivityChecker {
     }
   }
 
-  #trackService(before: Service | undefined, { id, spec, specVersion, stagedUpdate }: Service): void {
+  #trackService(before: Service | undefined, service: Service): void {
+    const { id, spec, specVersion, prefersStartFirst, stagedUpdate } = service;
     if (before !== undefined && isStartFirst(before)) {
       this.#recent.mark(`service/${id}`);
     }
-    this.#specs.set(`${id}/${String(specVersion)}`, spec);
+    this.#startsFirst.set(`${id}/${String(specVersion)}`, isStartFirst({ spec, prefersStartFirst }));
     if (stagedUpdate !== undefined) {
       this.#staged.set(id, (this.#staged.get(id) ?? new Set<number>()).add(stagedUpdate.specVersion));
     }
@@ -69,10 +70,9 @@ export class SlotExclusivityChecker {
     this.#tasks.set(task.id, tracked);
 
     // A drain or a restart follows the order of the revision that it starts, which can be the last good one.
-    const spec = this.#specs.get(`${task.serviceId}/${String(task.specVersion)}`);
+    const isOwnOrder = this.#startsFirst.get(`${task.serviceId}/${String(task.specVersion)}`) === true;
     const service = tx.get('service', task.serviceId);
-    tracked.startsFirst ||=
-      (service !== undefined && isStartFirst(service)) || (spec !== undefined && isStartFirst({ spec }));
+    tracked.startsFirst ||= (service !== undefined && isStartFirst(service)) || isOwnOrder;
 
     if (task.nodeId !== undefined) {
       this.#trackNode(tx, tracked, before);
@@ -138,10 +138,17 @@ function keyOf(task: Task): string {
   return `${task.serviceId}/${task.targetTaskId ?? slotOrNodeOf(task)}`;
 }
 
-/** A service with a domain defaults to start-first. Drains and moves follow the update order, also after a rollback. */
-function isStartFirst({ spec, updateStatus }: Pick<Service, 'spec' | 'updateStatus'>): boolean {
+/** A service with a domain can default to start-first. Drains and moves follow the update order, also after a rollback. */
+function isStartFirst({
+  spec,
+  updateStatus,
+  prefersStartFirst,
+}: Pick<Service, 'spec' | 'updateStatus' | 'prefersStartFirst'>): boolean {
   const hasDomain = Object.keys(spec.labels ?? {}).some((key) => key.startsWith('skep.domain'));
   const policies =
     updateStatus?.state.startsWith('rollback') === true ? [spec.update, spec.rollback] : [spec.update];
-  return policies.some((policy) => (policy?.order ?? (hasDomain ? 'start-first' : '')) === 'start-first');
+  return policies.some(
+    (policy) =>
+      (policy?.order ?? (hasDomain && prefersStartFirst === true ? 'start-first' : '')) === 'start-first',
+  );
 }

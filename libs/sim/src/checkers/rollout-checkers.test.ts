@@ -89,6 +89,14 @@ describe('anytime_slotRunsOne', () => {
     expect(() => run('next')).toThrow('tasks next and original all run');
   });
 
+  test('allows an overlap for a domain only where start-first is the default', () => {
+    const labels = { 'skep.domain': 'app.example.com' };
+    expect(() => start({ labels }).run('next')).toThrow('tasks next and original all run');
+    const { history, run } = start({ labels });
+    history.put('service', 'app', { prefersStartFirst: true });
+    expect(() => run('next')).not.toThrow();
+  });
+
   test('counts a task again when its node has reconnected', () => {
     const { history, run } = start();
     history.node('n1', 'disconnected');
@@ -132,6 +140,12 @@ describe('eventually_servicesConverge', () => {
     history.task('task');
     expect(convergenceProblem(history.tx)).toBeUndefined();
     history.task('task', { spec: { container: { image: 'good:0' } } });
+    expect(convergenceProblem(history.tx)).toBe('service app has outdated tasks');
+  });
+
+  test('finds a task that is outdated in a rarely used setting', () => {
+    const history = new ScriptedHistory({ task: { container: { ...container, user: 'app' } } });
+    history.task('task', { specVersion: 0, spec: { container }, networks: [] });
     expect(convergenceProblem(history.tx)).toBe('service app has outdated tasks');
   });
 
