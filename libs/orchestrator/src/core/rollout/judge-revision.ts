@@ -59,14 +59,15 @@ function verdictOn(record: Revision, tasks: readonly Task[], input: SlotInput): 
   if (isRun(input)) {
     return { state: RUN_STATES[runStateOf(service, tasks)] };
   }
+  const isOpen = isRolloutOpen(service);
   // The tasks that a rollout keeps say nothing about its new placement rules.
   const own = tasks.filter((task) =>
-    isRolloutOpen(service)
+    isOpen
       ? task.specVersion === service.specVersion
       : isTaskCurrent(service, task) && (isActive(task) || task.specVersion === service.specVersion),
   );
   const hasServed = own.some((task) => isProven(service, task) || hasSucceeded(service, task));
-  if (isRolloutOpen(service)) {
+  if (isOpen) {
     return { state: 'candidate', hasServed: hasServed || record.hasServed };
   }
   // Without a rollout there is nothing to protect, so one task decides.

@@ -52,16 +52,16 @@ export function reconcileGlobal(base: GlobalInput): TaskPlan {
   // A task on a node that the constraints exclude is not replaced. It stays until the rollout has ended.
   const byFate = Map.groupBy(occupied, (slot) => allows(slot, service, input));
   const [updated = [], leaving = []] = [byFate.get(true), byFate.get(false)];
+  const specs = liveSpecs(service);
   const hasNode = ({ task }: ServiceSpec): boolean => nodes.some((node) => matchesPlacement(node, task));
-  const hasLeavingTasks = leaving.length > 0 || (!hasNode(service.spec) && liveSpecs(service).some(hasNode));
+  const hasLeavingTasks = leaving.length > 0 || (!hasNode(service.spec) && specs.some(hasNode));
   if (!planSlots(updated, { ...input, hasLeavingTasks, hasVacancies: vacant.length > 0 }, plan)) {
     return plan;
   }
   keepSlots(leaving, input, plan);
   vacant.slice(0, createMax).forEach((slot) => fillSlot(slot, input, plan));
   const losesNode = (node: Node): boolean =>
-    !matchesPlacement(node, service.spec.task) &&
-    liveSpecs(service).some(({ task }) => matchesPlacement(node, task));
+    !matchesPlacement(node, service.spec.task) && specs.some(({ task }) => matchesPlacement(node, task));
   plan.hasMore = vacant.length > createMax;
   plan.hasLinkedSlots =
     hasLeavingTasks || isServed === false || (service.lastGood !== undefined && nodes.some(losesNode));

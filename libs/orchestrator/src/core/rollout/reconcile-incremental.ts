@@ -17,7 +17,7 @@ import { isGone, slotsByNode, slotsByNumber, type Slot } from '../tasks/slot.ts'
 import { judgeRevision } from './judge-revision.ts';
 import { emptySlot } from './reconcile-replicated.ts';
 import type { RolloutPlan, RolloutProgress } from './rollout-progress.ts';
-import { needsAllSlots, nextSlots, ruleAtRest, ruleOnRollout, turnsOf, watchedOf } from './rollout.ts';
+import { needsAllSlots, nextSlots, ruleOnSlots, turnsOf, watchedOf } from './rollout.ts';
 import { progressOf } from './slot-progress.ts';
 
 /** What the passes over single slots need to know about the other slots of a service. */
@@ -113,7 +113,7 @@ export function reconcileSlots(
   const observed = [...slots].map((slot) => progressOf(slot, input));
   observed.forEach((each) => progress?.set(each));
   const ruling =
-    (progress === undefined ? ruleAtRest(observed, input, plan) : ruleOnRollout(progress, input, plan)) ??
+    ruleOnSlots(observed, progress, input, plan) ??
     judgeRevision(
       observed.flatMap(({ slot }) => slot.tasks),
       input,

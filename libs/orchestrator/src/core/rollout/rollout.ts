@@ -45,9 +45,7 @@ export function planSlots(
 ): boolean {
   const observed = slots.map((slot) => progressOf(slot, input));
   const progress = isUpdating(input.service) ? new RolloutProgress(observed) : undefined;
-  const ruling =
-    (progress === undefined ? ruleAtRest(observed, input, plan) : ruleOnRollout(progress, input, plan)) ??
-    judgeRevision(input.tasks, input);
+  const ruling = ruleOnSlots(observed, progress, input, plan) ?? judgeRevision(input.tasks, input);
   if (ruling !== undefined) {
     plan.ruling = ruling;
     return false;
@@ -95,12 +93,18 @@ export const needsAllSlots = (service: Service): boolean =>
   mayFailWhilePaused(service) ||
   (service.lastGood !== undefined && !isUpdateUnfinished(service));
 
-/** Rules on a service whose rollout is paused or over. */
-export function ruleAtRest(
-  slots: readonly SlotProgress[],
+/** Rules on the rollout of a service. It has a `progress` only while it is being updated. */
+export function ruleOnSlots(
+  observed: readonly SlotProgress[],
+  progress: RolloutProgress | undefined,
   input: RolloutInput,
   plan: TaskPlan,
 ): Ruling | undefined {
+  return progress === undefined ? ruleAtRest(observed, input, plan) : ruleOnRollout(progress, input, plan);
+}
+
+/** Rules on a service whose rollout is paused or over. */
+function ruleAtRest(slots: readonly SlotProgress[], input: RolloutInput, plan: TaskPlan): Ruling | undefined {
   const { service, hold, nowMs } = input;
   if (hold !== undefined) {
     return undefined;
@@ -120,11 +124,7 @@ export function ruleAtRest(
 }
 
 /** Rules on a rollout that is in progress. */
-export function ruleOnRollout(
-  progress: RolloutProgress,
-  input: RolloutInput,
-  plan: TaskPlan,
-): Ruling | undefined {
+function ruleOnRollout(progress: RolloutProgress, input: RolloutInput, plan: TaskPlan): Ruling | undefined {
   if (input.hold !== undefined) {
     return ruleOnHold(input.hold, input, plan);
   }
